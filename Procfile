@@ -1,4 +1,4 @@
-# A cluster of three members on this machine, for goreman, foreman, honcho and the like: `goreman start` in this folder.
+# A cluster of three members on this machine, for goreman, foreman, honcho and the like: `goreman start` in this directory.
 # Without any of them: ./kvorum local start
 etcd1: ./kvorum node --name infra1 --data-dir .kvorum/local/infra1 --listen-client-urls http://127.0.0.1:2379 --advertise-client-urls http://127.0.0.1:2379 --listen-peer-urls http://127.0.0.1:12380 --initial-advertise-peer-urls http://127.0.0.1:12380 --initial-cluster-token etcd-cluster-1 --initial-cluster 'infra1=http://127.0.0.1:12380,infra2=http://127.0.0.1:22380,infra3=http://127.0.0.1:32380' --initial-cluster-state new
 etcd2: ./kvorum node --name infra2 --data-dir .kvorum/local/infra2 --listen-client-urls http://127.0.0.1:22379 --advertise-client-urls http://127.0.0.1:22379 --listen-peer-urls http://127.0.0.1:22380 --initial-advertise-peer-urls http://127.0.0.1:22380 --initial-cluster-token etcd-cluster-1 --initial-cluster 'infra1=http://127.0.0.1:12380,infra2=http://127.0.0.1:22380,infra3=http://127.0.0.1:32380' --initial-cluster-state new

@@ -598,7 +598,7 @@
       </plugins>
     </pluginManagement>
     <plugins>
-      <!-- The root's own target folder holds the built programs, which may be running. -->
+      <!-- The root's own target directory holds the built programs, which may be running. -->
       <plugin>
         <artifactId>maven-clean-plugin</artifactId>
         <executions>

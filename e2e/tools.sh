@@ -86,7 +86,7 @@ link_old_etcd() {
   printf 'kvorum: the tests of API v2 need etcd 3.4 on the PATH\n' >&2
 }
 
-# get_conda FOLDER PACKAGE ADVICE
+# get_conda DIRECTORY PACKAGE ADVICE
 get_conda() {
   local conda
   [ ! -x "$tool_cache/$1/bin/$1" ] || return 0

@@ -48,42 +48,42 @@ launcher_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1)
 # Silences warnings and colour codes from Maven's own libraries. .mvn/jvm.config has the flags that every JDK knows.
 maven_flags=(--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED -Djansi.noreset=true)
 
-# java_arguments FOLDER PROGRAM [JVM FLAG...]: sets `arguments` to the JVM's arguments for a program.
+# java_arguments DIRECTORY PROGRAM [JVM FLAG...]: sets `arguments` to the JVM's arguments for a program.
 #
-# The folder holds lib/ with jars and native libraries, PROGRAM.classpath, and the start-up cache PROGRAM.aot. A JVM ignores a
+# The directory holds lib/ with jars and native libraries, PROGRAM.classpath, and the start-up cache PROGRAM.aot. A JVM ignores a
 # cache that does not match it.
 java_arguments() {
-  local folder=$1 name=$2 classpath cache=()
+  local directory=$1 name=$2 classpath cache=()
   local -n program_flags=$2_flags
-  classpath=$(<"$folder/$name.classpath")
-  [ ! -e "$folder/$name.aot" ] || cache=(-XX:AOTCache="$folder/$name.aot" -Xlog:aot=off -Xlog:cds=off)
+  classpath=$(<"$directory/$name.classpath")
+  [ ! -e "$directory/$name.aot" ] || cache=(-XX:AOTCache="$directory/$name.aot" -Xlog:aot=off -Xlog:cds=off)
   # shellcheck disable=SC2206
   arguments=(--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
-    -XX:+UseCompactObjectHeaders -Djava.library.path="$folder/lib" -Dkvorum.root="$root"
+    -XX:+UseCompactObjectHeaders -Djava.library.path="$directory/lib" -Dkvorum.root="$root"
     # Each TLS context has a key store. It exists only in memory, so a slow key derivation protects nothing.
     -Dkeystore.pkcs12.keyPbeIterationCount=1
     "${program_flags[@]}" "${@:3}" "${cache[@]}" ${KVORUM_JAVA_OPTS:-}
-    -cp "$folder/${classpath//:/:$folder/}" "${main_class[$name]}")
+    -cp "$directory/${classpath//:/:$directory/}" "${main_class[$name]}")
 }
 
-# run FOLDER PROGRAM [JVM FLAG...] -- [ARGUMENT...]: execs a program.
+# run DIRECTORY PROGRAM [JVM FLAG...] -- [ARGUMENT...]: execs a program.
 run() {
-  local folder=$1 words=() arguments java=$JAVA_HOME
+  local directory=$1 words=() arguments java=$JAVA_HOME
   while [ "$1" != -- ]; do
     words+=("$1")
     shift
   done
   shift
   java_arguments "${words[@]}"
-  # An image's folder has its own Java runtime.
-  [ ! -d "$folder/java" ] || java=$folder/java
+  # An image's directory has its own Java runtime.
+  [ ! -d "$directory/java" ] || java=$directory/java
   # Java garbles non-ASCII arguments and file names in the C locale. Services get that locale, and so does everyone whose own
   # is not installed. The commands that ctl runs get the caller's value back.
   if [[ -d /usr/lib/locale/C.utf8 || ! ${LC_ALL:-${LC_CTYPE:-${LANG:-}}} =~ [Uu][Tt][Ff]-?8 ]]; then
     export KVORUM_CALLER_LC_ALL=${LC_ALL:-} LC_ALL=C.UTF-8
   fi
   # RocksDB would start a shell to detect the C library. The native code in lib/ is built for glibc.
-  ! compgen -G "$folder/lib/librocksdbjni-linux*.so" >/dev/null || export ROCKSDB_MUSL_LIBC=false
+  ! compgen -G "$directory/lib/librocksdbjni-linux*.so" >/dev/null || export ROCKSDB_MUSL_LIBC=false
   # After large values glibc would keep megabytes in each of eight arenas per core, which no trimming gives back.
   export MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=131072
   exec "$java/bin/java" "${arguments[@]}" "$@"

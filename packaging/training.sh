@@ -1,4 +1,4 @@
-# Creates the start-up caches (the JVM's AOT caches) for a folder of programs. Sourced by the launcher and the image build.
+# Creates the start-up caches (the JVM's AOT caches) for a directory of programs. Sourced by the launcher and the image build.
 #
 # A cache holds the loaded classes and the method profiles of one training run. Code that the run never executed starts slowly
 # everywhere. So the run does what members do: it bootstraps a cluster, uses TLS with its peer and its clients, follows and
@@ -20,23 +20,23 @@ await() {
   done
 }
 
-# Creates node.aot and ctl.aot in the folder $1. The workload $2 is `short_run` (some seconds) or `long_run` (a minute, which also
-# trains the compilers). The load generator comes from the same folder, or else from the current build.
+# Creates node.aot and ctl.aot in the directory $1. The workload $2 is `short_run` (some seconds) or `long_run` (a minute, which also
+# trains the compilers). The load generator comes from the same directory, or else from the current build.
 # Programs also run without a cache, so a failure is only reported.
 train() {
-  local programs=$1 work=$2 tools=$1 folder net pids=() name works=
+  local programs=$1 work=$2 tools=$1 directory net pids=() name works=
   local -n learning_flags=${work}_flags
   rm -f "$programs"/*.aot
   [ -e "$tools/bench.classpath" ] || tools=$dist/current
-  folder=$(mktemp -d)
-  trap 'kill -KILL "${pids[@]}" 2>/dev/null || :; rm -rf "$folder"' EXIT
+  directory=$(mktemp -d)
+  trap 'kill -KILL "${pids[@]}" 2>/dev/null || :; rm -rf "$directory"' EXIT
   trap 'exit 130' INT
   net=127.$((RANDOM % 200 + 20)).$((RANDOM % 250 + 1))
   printf 'kvorum: creating the start-up caches of node and ctl\n' >&2
-  training_member 1 "${learning_flags[@]}" -XX:AOTCacheOutput="$folder/node.aot" -Dkvorum.jvm-ends=true
+  training_member 1 "${learning_flags[@]}" -XX:AOTCacheOutput="$directory/node.aot" -Dkvorum.jvm-ends=true
   training_member 2 -XX:TieredStopAtLevel=1
   # On a busy machine a request may fail. It still trains the same code.
-  (await 600 training_member_serves 1 && await 600 training_member_serves 2 && { "$work" || :; }) </dev/null >"$folder/log" 2>&1 &
+  (await 600 training_member_serves 1 && await 600 training_member_serves 2 && { "$work" || :; }) </dev/null >"$directory/log" 2>&1 &
   pids+=($!)
   timeout 900 sleep infinity </dev/null >/dev/null 2>&1 9>&- &
   pids+=($!)
@@ -45,13 +45,13 @@ train() {
   kill -TERM "${pids[@]}" 2>/dev/null || :
   wait "${pids[@]}" || :
   for name in node ctl; do
-    if [ -n "$works" ] && [ -s "$folder/$name.aot" ]; then
-      mv "$folder/$name.aot" "$programs/$name.aot"
+    if [ -n "$works" ] && [ -s "$directory/$name.aot" ]; then
+      mv "$directory/$name.aot" "$programs/$name.aot"
     else
-      printf 'kvorum: cannot create the start-up cache of %s: %s\n' "$name" "$(tail -qn 1 "$folder"/log* | tail -n 1)" >&2
+      printf 'kvorum: cannot create the start-up cache of %s: %s\n' "$name" "$(tail -qn 1 "$directory"/log* | tail -n 1)" >&2
     fi
   done
-  rm -rf "$folder"
+  rm -rf "$directory"
   trap - EXIT INT
 }
 
@@ -60,14 +60,14 @@ training_member() {
   local number=$1
   shift
   (
-    cd "$folder"
+    cd "$directory"
     run "$programs" node "$@" -- \
-      --name "train$number" --data-dir "$folder/data$number" --auto-tls --peer-auto-tls --enable-v2 \
-      --client-cert-auth --trusted-ca-file "$folder/data$number/fixtures/client/cert.pem" \
+      --name "train$number" --data-dir "$directory/data$number" --auto-tls --peer-auto-tls --enable-v2 \
+      --client-cert-auth --trusted-ca-file "$directory/data$number/fixtures/client/cert.pem" \
       --initial-cluster "train1=https://$net.1:2380,train2=https://$net.2:2380" \
       --listen-peer-urls "https://$net.$number:2380" --initial-advertise-peer-urls "https://$net.$number:2380" \
       --listen-client-urls "https://$net.$number:2379,http://$net.$number:2379" --advertise-client-urls "https://$net.$number:2379"
-  ) </dev/null >"$folder/log$number" 2>&1 9>&- &
+  ) </dev/null >"$directory/log$number" 2>&1 9>&- &
   pids+=($!)
 }
 
@@ -117,8 +117,8 @@ long_run() {
 
 # Creates the cache of the command-line client.
 teach_client() {
-  cd "$folder"
-  run "$programs" ctl -XX:AOTCacheOutput="$folder/ctl.aot" -- \
+  cd "$directory"
+  run "$programs" ctl -XX:AOTCacheOutput="$directory/ctl.aot" -- \
     --endpoints "https://$net.1:2379" --insecure-transport=false --insecure-skip-tls-verify \
     --cert data1/fixtures/client/cert.pem --key data1/fixtures/client/key.pem \
     --dial-timeout 60s --command-timeout 60s put key value
@@ -141,24 +141,24 @@ lead() {
 
 # Runs one load generator against member $1, on as many keys as the variable `keys` says.
 load() {
-  local member=$1 kind=$2 pair=$folder/data$1/fixtures/client
+  local member=$1 kind=$2 pair=$directory/data$1/fixtures/client
   shift 2
   (run "$tools" bench -XX:TieredStopAtLevel=1 -- "$kind" --cert "$pair/cert.pem" --key "$pair/key.pem" \
     --key-space-size "${keys:-10000}" --val-size 256 --endpoints "https://$net.$member:2379" --insecure-skip-tls-verify "$@")
 }
 
-# Creates the cache of the program $2 in the folder $1: the operator or the plugin. Only images and releases get one.
+# Creates the cache of the program $2 in the directory $1: the operator or the plugin. Only images and releases get one.
 # The run finds no API server, so it needs no Kubernetes. It still loads the client, TLS, JSON and the command line.
 train_kubernetes() {
-  local programs=$1 name=$2 words=("${@:3}") folder
-  folder=$(mktemp -d)
+  local programs=$1 name=$2 words=("${@:3}") directory
+  directory=$(mktemp -d)
   printf 'kvorum: creating the start-up cache of %s\n' $name >&2
   printf '%s\n' 'clusters: [{name: none, cluster: {server: "https://127.0.0.1:1"}}]' \
-    'contexts: [{name: none, context: {cluster: none}}]' 'current-context: none' >"$folder/kubeconfig"
+    'contexts: [{name: none, context: {cluster: none}}]' 'current-context: none' >"$directory/kubeconfig"
   rm -f "$programs/$name.aot"
-  (KUBECONFIG=$folder/kubeconfig run "$programs" $name -XX:AOTCacheOutput="$folder/$name.aot" -- "${words[@]}") \
-    </dev/null >"$folder/log" 2>&1 9>&- || :
-  mv "$folder/$name.aot" "$programs" 2>/dev/null \
-    || printf 'kvorum: cannot create the start-up cache of %s: %s\n' $name "$(tail -n 1 "$folder/log")" >&2
-  rm -rf "$folder"
+  (KUBECONFIG=$directory/kubeconfig run "$programs" $name -XX:AOTCacheOutput="$directory/$name.aot" -- "${words[@]}") \
+    </dev/null >"$directory/log" 2>&1 9>&- || :
+  mv "$directory/$name.aot" "$programs" 2>/dev/null \
+    || printf 'kvorum: cannot create the start-up cache of %s: %s\n' $name "$(tail -n 1 "$directory/log")" >&2
+  rm -rf "$directory"
 }

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Finishes the programs of an image: creates their start-up caches, and writes NAME.args with the JVM's arguments for each.
-# `./kvorum images` calls it: finish.sh FOLDER_OF_THE_IMAGE FOLDER_IN_THE_IMAGE none|short|long NAME...
+# `./kvorum images` calls it: finish.sh DIRECTORY_OF_THE_IMAGE DIRECTORY_IN_THE_IMAGE none|short|long NAME...
 set -euo pipefail
 
 root=$(readlink -f "${BASH_SOURCE[0]}") root=${root%/*/*/*}

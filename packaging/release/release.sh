@@ -6,12 +6,12 @@ PROJECT_URL=https://github.com/kvorum/kvorum
 
 release_usage() {
   cat <<'TEXT'
-Usage: ./kvorum release [--arm64-images FOLDER] [--check]
+Usage: ./kvorum release [--arm64-images DIRECTORY] [--check]
 
 Builds a release in target/release, with SBOMs and checksums. It does not sign or publish anything.
 It needs an amd64 machine and a clean Git tree. See docs/develop/releasing.md.
 
-  --arm64-images FOLDER  use the images that `./kvorum images` built on an arm64 machine; they have start-up caches
+  --arm64-images DIRECTORY  use the images that `./kvorum images` built on an arm64 machine; they have start-up caches
   --check                only check the Git tree and the versions
 TEXT
 }
@@ -100,7 +100,7 @@ step() {
   printf 'kvorum: release: building %s\n' "$1" >&2
 }
 
-# Packs the folder $2 of $work as the file $1 of the release.
+# Packs the directory $2 of $work as the file $1 of the release.
 pack() {
   tar -czf "$out/$1" --sort=name --owner=0 --group=0 --numeric-owner -C "$work" "$2"
 }

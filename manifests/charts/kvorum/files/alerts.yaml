@@ -174,7 +174,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: A member is much slower than its peers.
-          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} is sick, and has not been replaced.'
+          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} is degraded, and has not been replaced.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorummemberdegraded
 
       # Changes move the leader on purpose. One that starts and ends between two scrapes shows only in the counter.
@@ -234,7 +234,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The cluster is rejecting requests.
-          description: '{{ $labels.namespace }}/{{ $labels.name }} refuses {{ $value | printf "%.1f" }} requests per second because it is overloaded or they are too large.'
+          description: '{{ $labels.namespace }}/{{ $labels.name }} rejects {{ $value | printf "%.1f" }} requests per second because it is overloaded or they are too large.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumoverloaded
 
       # A single election also fails some proposals, but they leave the window before the alert fires.

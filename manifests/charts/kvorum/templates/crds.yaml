@@ -1,4 +1,4 @@
-{{- /* The CRDs are templates because Helm never upgrades the files in a chart's crds folder. */}}
+{{- /* The CRDs are templates because Helm never upgrades the files in a chart's crds directory. */}}
 {{- if .Values.crds.enabled }}
 {{- range $path, $_ := .Files.Glob "files/crds/*.yaml" }}
 {{- $crd := $.Files.Get $path | fromYaml }}

@@ -11,7 +11,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 data:
-  {{- /* Grafana's sidecar writes the files of all ConfigMaps into one folder: hence the prefix. */}}
+  {{- /* Grafana's sidecar writes the files of all ConfigMaps into one directory: hence the prefix. */}}
   {{- range $path, $_ := .Files.Glob "files/dashboards/*.json" }}
   kvorum-{{ base $path | trimPrefix "kvorum-" }}: {{ $.Files.Get $path | toJson }}
   {{- end }}

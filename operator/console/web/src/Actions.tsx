@@ -41,7 +41,7 @@ export function Actions({
       close={() => change()}
       verb={words.apply}
       danger={!!plan.data?.volumesDeleted?.length || (plan.data?.lowestFailuresTolerated ?? 0) < 0}
-      disabled={!plan.data || plan.data.outcome === "Refused"}
+      disabled={!plan.data || plan.data.outcome === "Rejected"}
       submit={() => call("perform", { ...action, generation }).then(() => change())}
     >
       {action.action === "scale" && (

@@ -84,7 +84,7 @@ export interface Survey {
   counters: Record<string, Record<string, number>>;
 }
 
-/** A failed call. `kind` is a Refusal.Kind, or OFFLINE if the console itself did not answer. */
+/** A failed call. `kind` is a Rejection.Kind, or OFFLINE if the console itself did not answer. */
 export class Failure extends Error {
   constructor(
     readonly kind: string,

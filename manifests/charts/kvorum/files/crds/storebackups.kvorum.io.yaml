@@ -66,7 +66,7 @@ spec:
                 - name
                 type: object
               destination:
-                description: Where the backups are kept. Each cluster ID gets a folder
+                description: Where the backups are kept. Each cluster ID gets a directory
                   there.
                 properties:
                   s3:
@@ -123,7 +123,7 @@ spec:
                         pattern: ^[A-Za-z0-9][A-Za-z0-9_:/.-]*$
                         type: string
                       prefix:
-                        description: 'Folder in the bucket, such as prod/orders. Default:
+                        description: 'Directory in the bucket, such as prod/orders. Default:
                           the top of the bucket.'
                         maxLength: 512
                         pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
@@ -138,7 +138,7 @@ spec:
                     - bucket
                     type: object
                   volume:
-                    description: A folder on a PersistentVolumeClaim.
+                    description: A directory on a PersistentVolumeClaim.
                     properties:
                       claimName:
                         description: Name of a PersistentVolumeClaim in the same namespace.
@@ -146,7 +146,7 @@ spec:
                         pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                         type: string
                       subPath:
-                        description: 'Folder on the volume. Default: its top.'
+                        description: 'Directory on the volume. Default: its top.'
                         maxLength: 512
                         pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
                         type: string
@@ -310,7 +310,7 @@ spec:
             description: Progress and result of the backup.
             properties:
               backupName:
-                description: Name of the backup in the cluster's folder.
+                description: Name of the backup in the cluster's directory.
                 type: string
               clusterID:
                 description: ID of the cluster, in hexadecimal.

@@ -162,7 +162,7 @@ spec:
                         pattern: ^[A-Za-z0-9][A-Za-z0-9_:/.-]*$
                         type: string
                       prefix:
-                        description: 'Folder in the bucket, such as prod/orders. Default:
+                        description: 'Directory in the bucket, such as prod/orders. Default:
                           the top of the bucket.'
                         maxLength: 512
                         pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
@@ -177,7 +177,7 @@ spec:
                     - bucket
                     type: object
                   volume:
-                    description: A folder on a PersistentVolumeClaim.
+                    description: A directory on a PersistentVolumeClaim.
                     properties:
                       claimName:
                         description: Name of a PersistentVolumeClaim in the same namespace.
@@ -185,7 +185,7 @@ spec:
                         pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                         type: string
                       subPath:
-                        description: 'Folder on the volume. Default: its top.'
+                        description: 'Directory on the volume. Default: its top.'
                         maxLength: 512
                         pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
                         type: string

@@ -105,7 +105,7 @@ spec:
                           anyOf:
                           - type: integer
                           - type: string
-                          description: 'Its users'' writes are refused when the keys
+                          description: 'Its users'' writes are rejected when the keys
                             under the prefix take this much. It needs the engine Kvorum.
                             Default: no limit.'
                           minimum: 1.0
@@ -446,7 +446,7 @@ spec:
                                 pattern: ^[A-Za-z0-9][A-Za-z0-9_:/.-]*$
                                 type: string
                               prefix:
-                                description: 'Folder in the bucket, such as prod/orders.
+                                description: 'Directory in the bucket, such as prod/orders.
                                   Default: the top of the bucket.'
                                 maxLength: 512
                                 pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
@@ -461,7 +461,7 @@ spec:
                             - bucket
                             type: object
                           volume:
-                            description: A folder on a PersistentVolumeClaim.
+                            description: A directory on a PersistentVolumeClaim.
                             properties:
                               claimName:
                                 description: Name of a PersistentVolumeClaim in the
@@ -470,7 +470,7 @@ spec:
                                 pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                 type: string
                               subPath:
-                                description: 'Folder on the volume. Default: its top.'
+                                description: 'Directory on the volume. Default: its top.'
                                 maxLength: 512
                                 pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
                                 type: string
@@ -1710,7 +1710,7 @@ spec:
                       - None
                       type: string
                     degradation:
-                      description: Evidence that the member is sick.
+                      description: Evidence that the member is degraded.
                       type: string
                     version:
                       description: Version that the member reports.

@@ -335,7 +335,7 @@ spec:
                             pattern: ^[A-Za-z0-9][A-Za-z0-9_:/.-]*$
                             type: string
                           prefix:
-                            description: 'Folder in the bucket, such as prod/orders.
+                            description: 'Directory in the bucket, such as prod/orders.
                               Default: the top of the bucket.'
                             maxLength: 512
                             pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
@@ -350,7 +350,7 @@ spec:
                         - bucket
                         type: object
                       volume:
-                        description: A folder on a PersistentVolumeClaim.
+                        description: A directory on a PersistentVolumeClaim.
                         properties:
                           claimName:
                             description: Name of a PersistentVolumeClaim in the same
@@ -359,7 +359,7 @@ spec:
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             type: string
                           subPath:
-                            description: 'Folder on the volume. Default: its top.'
+                            description: 'Directory on the volume. Default: its top.'
                             maxLength: 512
                             pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
                             type: string
@@ -504,7 +504,7 @@ spec:
                             pattern: ^[A-Za-z0-9][A-Za-z0-9_:/.-]*$
                             type: string
                           prefix:
-                            description: 'Folder in the bucket, such as prod/orders.
+                            description: 'Directory in the bucket, such as prod/orders.
                               Default: the top of the bucket.'
                             maxLength: 512
                             pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
@@ -519,7 +519,7 @@ spec:
                         - bucket
                         type: object
                       volume:
-                        description: A folder on a PersistentVolumeClaim.
+                        description: A directory on a PersistentVolumeClaim.
                         properties:
                           claimName:
                             description: Name of a PersistentVolumeClaim in the same
@@ -528,7 +528,7 @@ spec:
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             type: string
                           subPath:
-                            description: 'Folder on the volume. Default: its top.'
+                            description: 'Directory on the volume. Default: its top.'
                             maxLength: 512
                             pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
                             type: string

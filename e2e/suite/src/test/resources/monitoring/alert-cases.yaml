@@ -253,7 +253,7 @@ tests:
           - {labels: '{alertname="KvorumNoLeader", severity="critical", name="leaderless"}', value: 1}
           - {labels: '{alertname="KvorumMemberPartitioned", severity="warning", name="split"}', value: 1}
 
-  - name: sick members
+  - name: degraded members
     interval: 1m
     input_series:
       - {series: 'kvorum_member_degraded{namespace="a", name="kept", pod="k-1", symptom="slow_disk"}', values: '1x30'}

@@ -23,7 +23,7 @@ public final class Api {
   static final String CLUSTER_ID_OR_TIMELINE = "^[0-9a-f]{1,16}(-[1-9][0-9]{0,5})?$";
   static final String TIME_ZONE = "^[A-Za-z][A-Za-z0-9_+/-]*$";
 
-  /// A relative path. No segment starts with a dot, so it cannot leave its folder.
+  /// A relative path. No segment starts with a dot, so it cannot leave its directory.
   static final String PATH = "^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$";
 
   /// The most that a revision is raised by. It leaves room for thousands of restores.

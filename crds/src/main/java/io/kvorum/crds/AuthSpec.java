@@ -40,6 +40,6 @@ public record AuthSpec(
               "Its users can reach only keys with this prefix. It must not overlap that of another tenant.")
           String prefix,
       @JsonPropertyDescription(
-              "Its users' writes are refused when the keys under the prefix take this much. It needs the engine Kvorum. Default: no limit.")
+              "Its users' writes are rejected when the keys under the prefix take this much. It needs the engine Kvorum. Default: no limit.")
           @Nullable Quantity quotaBytes) {}
 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
     message = "set exactly one of s3 and volume")
 public record BackupDestination(
     @JsonPropertyDescription("A bucket of any store with the S3 API.") @Nullable S3 s3,
-    @JsonPropertyDescription("A folder on a PersistentVolumeClaim.") @Nullable Claim volume) {
+    @JsonPropertyDescription("A directory on a PersistentVolumeClaim.") @Nullable Claim volume) {
   /// Where a URL names the bucket.
   public enum AddressingStyle implements ApiName {
     VIRTUAL_HOSTED,
@@ -33,7 +33,7 @@ public record BackupDestination(
       @Size(max = 512)
           @Pattern(Api.PATH)
           @JsonPropertyDescription(
-              "Folder in the bucket, such as prod/orders. Default: the top of the bucket.")
+              "Directory in the bucket, such as prod/orders. Default: the top of the bucket.")
           @Nullable String prefix,
       @Size(max = 512)
           @Pattern("^https?://[\\]\\[A-Za-z0-9_.:-]+(/[A-Za-z0-9_./-]*)?$")
@@ -60,7 +60,7 @@ public record BackupDestination(
               "ID, alias or ARN of the KMS key that encrypts the objects. Default: the bucket's setting.")
           @Nullable String kmsKeyID) {}
 
-  /// A folder on a volume.
+  /// A directory on a volume.
   @ApiType
   public record Claim(
       @Required
@@ -70,6 +70,6 @@ public record BackupDestination(
           String claimName,
       @Size(max = 512)
           @Pattern(Api.PATH)
-          @JsonPropertyDescription("Folder on the volume. Default: its top.")
+          @JsonPropertyDescription("Directory on the volume. Default: its top.")
           @Nullable String subPath) {}
 }

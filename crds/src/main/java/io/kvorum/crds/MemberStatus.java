@@ -20,7 +20,7 @@ public record MemberStatus(
     @Required @JsonPropertyDescription("True if the member responds and has a leader.")
         boolean healthy,
     @JsonPropertyDescription("Why the member is unhealthy.") @Nullable String message,
-    @JsonPropertyDescription("Evidence that the member is sick.") @Nullable String degradation,
+    @JsonPropertyDescription("Evidence that the member is degraded.") @Nullable String degradation,
     @JsonPropertyDescription("Version that the member reports.") @Nullable String version,
     @JsonPropertyDescription("Node that runs the member's Pod.") @Nullable String nodeName,
     @JsonPropertyDescription(

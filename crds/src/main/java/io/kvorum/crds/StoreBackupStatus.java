@@ -25,7 +25,7 @@ public record StoreBackupStatus(
     @JsonPropertyDescription("What was saved. None means that nothing had changed.")
         @Nullable Saved type,
     @JsonPropertyDescription("ID of the cluster, in hexadecimal.") @Nullable String clusterID,
-    @JsonPropertyDescription("Name of the backup in the cluster's folder.")
+    @JsonPropertyDescription("Name of the backup in the cluster's directory.")
         @Nullable String backupName,
     @JsonPropertyDescription("Where the backup is.") @Nullable String uri,
     @JsonPropertyDescription("Size of the backup.") @Nullable Long sizeBytes,

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 /// The CRDs in the chart match the Java types. `-Dgolden=rewrite` regenerates them.
 final class CrdYamlTest {
 
-  private static final Path FOLDER =
+  private static final Path DIRECTORY =
       Path.of(System.getProperty("kvorum.root"), "manifests/charts/kvorum/files/crds");
 
   private static final List<Class<? extends HasMetadata>> TYPES =
@@ -55,9 +55,9 @@ final class CrdYamlTest {
     Map<String, String> generated = generate();
     assertThat(generated).hasSameSizeAs(TYPES);
     for (var file : generated.entrySet()) {
-      Path path = FOLDER.resolve(file.getKey());
+      Path path = DIRECTORY.resolve(file.getKey());
       if ("rewrite".equals(System.getProperty("golden"))) {
-        Files.createDirectories(FOLDER);
+        Files.createDirectories(DIRECTORY);
         Files.writeString(path, file.getValue());
       }
       assertThat(Files.readString(path)).as("%s", path).isEqualTo(file.getValue());
@@ -98,7 +98,7 @@ final class CrdYamlTest {
 
   /// What annotations cannot say: columns stand in the order of their annotations, the generator
   /// sorts them by name; a priority of 0, which Kubernetes does not keep, is not stated, or
-  /// `kubectl apply` would find a difference each time; and an object without a spec is refused.
+  /// `kubectl apply` would find a difference each time; and an object without a spec is rejected.
   private static CustomResourceDefinition completed(CustomResourceDefinition crd) {
     Class<?> type =
         TYPES.stream()

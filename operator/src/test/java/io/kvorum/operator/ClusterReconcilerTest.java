@@ -169,7 +169,7 @@ final class ClusterReconcilerTest {
 
   @ParameterizedTest
   @MethodSource("mishaps")
-  void cluster_isSeen_andTheRefusalIsTold(Incident incident) {
+  void cluster_isSeen_andTheRejectionIsTold(Incident incident) {
     incidents.add(incident);
     awaitStalled("{}", "words of 422", _ -> {});
     assertThat(incidents).isEmpty();

@@ -97,7 +97,7 @@ public final class Demo {
         list,
         "c1",
         ObservedState.Leftovers.NONE,
-        ObservedState.Refused.NOTHING,
+        ObservedState.Rejected.NOTHING,
         List.of(),
         RecoveryState.NONE,
         certificates,

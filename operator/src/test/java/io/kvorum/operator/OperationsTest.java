@@ -33,7 +33,7 @@ final class OperationsTest {
   private KubernetesClient client;
 
   @Test
-  void operations_areRefusedInWords_runOnce_andAreDeletedAfterTheirTime() {
+  void operations_areRejectedInWords_runOnce_andAreDeletedAfterTheirTime() {
     server.expectCustomResource(
         CustomResourceDefinitionContext.fromCustomResourceType(StoreCluster.class));
     server.expectCustomResource(

@@ -37,7 +37,7 @@ final class LayersTest {
               "io\\.grpc\\.stub\\.ClientCalls#.*|.*Grpc#new.*Stub",
               ".*\\.AdminClient#(?!(<init>|statuses|members|read|dataHash|memory|keepOnly|watchLeader|onLeaderLoss|logInWith|logOut|takeAccessDenied|silence|close)$).*",
               ".*\\.(StoreStates#write|SavedStatus#(write|expire)|Jobs#(create|delete))",
-              ".*\\.(Destination|ClusterFolder)#(delete|abortUploads)"));
+              ".*\\.(Destination|ClusterDirectory)#(delete|abortUploads)"));
 
   /// The classes of gRPC and Netty that any release may change, and those that intercept frames.
   private static final String INTERNALS =
@@ -87,7 +87,7 @@ final class LayersTest {
           "MemberCalls",
           // They run in Jobs.
           "Pruner",
-          "ClusterFolder");
+          "ClusterDirectory");
 
   @Test
   void httpRoutes_cannotBypassTheAccountOfMemory() {

@@ -129,8 +129,8 @@ final class LinksTest {
     return links;
   }
 
-  private static List<Path> pagesBelow(String folder) throws IOException {
-    return pages().stream().filter(page -> page.startsWith(ROOT.resolve(folder))).toList();
+  private static List<Path> pagesBelow(String directory) throws IOException {
+    return pages().stream().filter(page -> page.startsWith(ROOT.resolve(directory))).toList();
   }
 
   private static String prose(Path page) {
@@ -147,15 +147,15 @@ final class LinksTest {
         .toList();
   }
 
-  /// It stays out of build folders, where files come and go while tests run.
+  /// It stays out of build directories, where files come and go while tests run.
   private static List<Path> pages() throws IOException {
     var pages = new ArrayList<Path>();
     Files.walkFileTree(
         ROOT,
         new SimpleFileVisitor<>() {
           @Override
-          public FileVisitResult preVisitDirectory(Path folder, BasicFileAttributes attributes) {
-            return NOT_SOURCES.contains(ROOT.relativize(folder).getFileName().toString())
+          public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
+            return NOT_SOURCES.contains(ROOT.relativize(directory).getFileName().toString())
                 ? FileVisitResult.SKIP_SUBTREE
                 : FileVisitResult.CONTINUE;
           }

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 /// A module with hand-written Java code, as the build left it.
 ///
-/// @param name its folder, as `node/core`
+/// @param name its directory, as `node/core`
 record MavenModule(String name) {
 
   private static final Pattern LISTED = Pattern.compile("<module>(.*)</module>");
@@ -33,10 +33,10 @@ record MavenModule(String name) {
 
   /// Its Java files, those of tests included.
   List<Path> sources() {
-    if (!Files.isDirectory(folder().resolve("src"))) {
+    if (!Files.isDirectory(directory().resolve("src"))) {
       return List.of();
     }
-    try (Stream<Path> files = Files.walk(folder().resolve("src"))) {
+    try (Stream<Path> files = Files.walk(directory().resolve("src"))) {
       return files.filter(file -> file.toString().endsWith(".java")).sorted().toList();
     } catch (IOException e) {
       throw new UncheckedIOException("cannot list " + name, e);
@@ -45,17 +45,17 @@ record MavenModule(String name) {
 
   /// Whether it has hand-written code besides tests.
   boolean hasMainCode() {
-    return Files.isDirectory(folder().resolve("src/main/java"));
+    return Files.isDirectory(directory().resolve("src/main/java"));
   }
 
-  /// The folder of its compiled classes, without those of tests.
+  /// The directory of its compiled classes, without those of tests.
   Path classes() {
-    Path classes = folder().resolve("target/classes");
+    Path classes = directory().resolve("target/classes");
     assertThat(classes).as("the classes of %s; build the whole project first", name).exists();
     return classes;
   }
 
-  private Path folder() {
+  private Path directory() {
     return ProjectRoot.find().resolve(name);
   }
 

@@ -77,17 +77,17 @@ final class StyleTest {
 
   @Test
   void everyPackage_isNullMarkedAndSaysWhatItIs() {
-    var folders = new TreeSet<Path>();
+    var directories = new TreeSet<Path>();
     for (Path file : sources()) {
       if (file.toString().contains("/src/main/java/")) {
-        folders.add(file.getParent());
+        directories.add(file.getParent());
       }
     }
     var found = new ArrayList<String>();
-    for (Path folder : folders) {
-      Path info = folder.resolve("package-info.java");
+    for (Path directory : directories) {
+      Path info = directory.resolve("package-info.java");
       if (!Files.exists(info)) {
-        found.add(folder + ": no package-info.java");
+        found.add(directory + ": no package-info.java");
       } else if (!read(info).contains("@NullMarked") || !read(info).startsWith("///")) {
         found.add(info + ": needs a sentence in /// and @NullMarked");
       }

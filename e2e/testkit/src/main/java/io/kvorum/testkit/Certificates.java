@@ -14,10 +14,10 @@ public final class Certificates {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  private final Path folder;
+  private final Path directory;
 
-  public Certificates(Path folder) throws Exception {
-    this.folder = folder;
+  public Certificates(Path directory) throws Exception {
+    this.directory = directory;
     authority("ca");
   }
 
@@ -42,7 +42,7 @@ public final class Certificates {
 
   /// Creates an expired copy of a CA's certificate.
   public void expire(String authority, String newName) throws Exception {
-    Files.writeString(folder.resolve("ca.ext"), "basicConstraints=critical,CA:TRUE\n");
+    Files.writeString(directory.resolve("ca.ext"), "basicConstraints=critical,CA:TRUE\n");
     openssl(
         "req",
         "-new",
@@ -97,11 +97,11 @@ public final class Certificates {
 
   /// Writes the CA's revocation list `revoked.crl`, with one certificate on it.
   public void revoke(String name) throws Exception {
-    Files.writeString(folder.resolve("index.txt"), "");
+    Files.writeString(directory.resolve("index.txt"), "");
     // A numbered list has version 2, which etcd requires.
-    Files.writeString(folder.resolve("crlnumber"), "01\n");
+    Files.writeString(directory.resolve("crlnumber"), "01\n");
     Files.writeString(
-        folder.resolve("ca.cnf"),
+        directory.resolve("ca.cnf"),
         """
         [ca]
         default_ca = own
@@ -135,7 +135,7 @@ public final class Certificates {
   }
 
   public String file(String name) {
-    return folder.resolve(name).toString();
+    return directory.resolve(name).toString();
   }
 
   /// Like `issue`, without a common name.
@@ -158,7 +158,7 @@ public final class Certificates {
       String name, String subject, String authority, String alternativeNames, String days)
       throws Exception {
     Files.writeString(
-        folder.resolve(name + ".ext"),
+        directory.resolve(name + ".ext"),
         "subjectAltName=" + alternativeNames + "\nextendedKeyUsage=serverAuth,clientAuth\n");
     openssl("req", "-new", "-key", name + ".key", "-subj", subject, "-out", name + ".csr");
     openssl(
@@ -179,11 +179,11 @@ public final class Certificates {
         name + ".crt");
   }
 
-  /// Runs openssl in the folder; it must succeed.
+  /// Runs openssl in the directory; it must succeed.
   public void openssl(String... arguments) {
     List<String> command = new ArrayList<>(List.of("openssl"));
     command.addAll(List.of(arguments));
-    Program.Result result = Program.command(command).in(folder).run(BOUND);
+    Program.Result result = Program.command(command).in(directory).run(BOUND);
     assertThat(result.exitCode()).as("%s: %s", command, result.errors()).isZero();
   }
 }

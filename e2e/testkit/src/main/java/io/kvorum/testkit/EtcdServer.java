@@ -13,28 +13,28 @@ public final class EtcdServer implements AutoCloseable {
   private final String endpoint;
   private final Program program;
 
-  /// Starts etcd with its data in `folder`, and waits until it is ready.
-  public EtcdServer(Path folder, String... flags) {
-    this("etcd", folder, flags);
+  /// Starts etcd with its data in `directory`, and waits until it is ready.
+  public EtcdServer(Path directory, String... flags) {
+    this("etcd", directory, flags);
   }
 
   /// Starts etcd 3.4 with API v2.
-  public static EtcdServer withApiV2(Path folder) {
-    return new EtcdServer("old-etcd", folder, "--enable-v2");
+  public static EtcdServer withApiV2(Path directory) {
+    return new EtcdServer("old-etcd", directory, "--enable-v2");
   }
 
-  private EtcdServer(String command, Path folder, String... flags) {
+  private EtcdServer(String command, Path directory, String... flags) {
     String address = Loopback.next(CLIENT_PORT, PEER_PORT);
     String client = "http://" + address + ":" + CLIENT_PORT;
     String peer = "http://" + address + ":" + PEER_PORT;
     this.endpoint = address + ":" + CLIENT_PORT;
     this.program =
-        Program.command(command, "--name=reference", "--data-dir=" + folder.resolve("data"))
+        Program.command(command, "--name=reference", "--data-dir=" + directory.resolve("data"))
             .with("--listen-client-urls=" + client, "--advertise-client-urls=" + client)
             .with("--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer)
             .with("--initial-cluster=reference=" + peer)
             .with(flags)
-            .in(folder)
+            .in(directory)
             .start();
     Http.awaitOk(program, client + "/health", START_BOUND);
     // etcd 3.6 begins with the storage version of 3.5, and raises it while it serves.

@@ -43,23 +43,23 @@ public final class Golden {
 
   private Golden() {}
 
-  /// One test for each `*.txt` below the folder, in the order of their names.
-  public static List<DynamicTest> scripts(Path folder, Supplier<Interpreter> interpreters) {
-    try (Stream<Path> files = Files.walk(folder)) {
+  /// One test for each `*.txt` below the directory, in the order of their names.
+  public static List<DynamicTest> scripts(Path directory, Supplier<Interpreter> interpreters) {
+    try (Stream<Path> files = Files.walk(directory)) {
       List<DynamicTest> tests =
           files
               .filter(file -> file.toString().endsWith(".txt"))
               .sorted()
               .map(file ->
                   DynamicTest.dynamicTest(
-                      folder.relativize(file).toString(), () -> script(file, interpreters.get())))
+                      directory.relativize(file).toString(), () -> script(file, interpreters.get())))
               .toList();
       if (tests.isEmpty()) {
-        throw new IllegalStateException("no golden script below " + folder);
+        throw new IllegalStateException("no golden script below " + directory);
       }
       return tests;
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot list golden scripts below " + folder, e);
+      throw new UncheckedIOException("cannot list golden scripts below " + directory, e);
     }
   }
 

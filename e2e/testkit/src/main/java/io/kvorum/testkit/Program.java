@@ -80,7 +80,7 @@ public final class Program implements AutoCloseable {
 
     private final List<String> command = new ArrayList<>();
     private final Map<String, String> environment = new HashMap<>();
-    private Path folder = Path.of("").toAbsolutePath();
+    private Path directory = Path.of("").toAbsolutePath();
 
     /// A class that is named by hand may start programs under any runner.
     private boolean mayStart =
@@ -132,9 +132,9 @@ public final class Program implements AutoCloseable {
           .environment("ETCDCTL_DIAL_TIMEOUT", "100s");
     }
 
-    /// Sets the working folder.
-    public Launch in(Path folder) {
-      this.folder = folder;
+    /// Sets the working directory.
+    public Launch in(Path directory) {
+      this.directory = directory;
       return this;
     }
 
@@ -155,7 +155,7 @@ public final class Program implements AutoCloseable {
       needs(command.getFirst());
       var words = new ArrayList<>(List.of("env", "--default-signal=HUP,INT,QUIT", "--"));
       words.addAll(command);
-      var builder = new ProcessBuilder(words).directory(folder.toFile());
+      var builder = new ProcessBuilder(words).directory(directory.toFile());
       builder.environment().put("PATH", path());
       environment.forEach((name, value) -> {
         if (value.isEmpty()) {
@@ -245,7 +245,7 @@ public final class Program implements AutoCloseable {
     }
     return !program.contains("/")
         && Stream.of(path().split(":"))
-            .noneMatch(folder -> Files.isExecutable(Path.of(folder, program)));
+            .noneMatch(directory -> Files.isExecutable(Path.of(directory, program)));
   }
 
   /// A Kvorum program, started through the launcher with its start-up cache. The launcher execs the

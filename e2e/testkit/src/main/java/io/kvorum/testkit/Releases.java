@@ -17,7 +17,7 @@ public final class Releases {
 
   private Releases() {}
 
-  /// The folder of each release.
+  /// The directory of each release.
   public static List<Path> kept() throws IOException {
     try (Stream<Path> entries = Files.list(ProjectRoot.find().resolve("e2e/releases"))) {
       return entries.filter(Files::isDirectory).sorted().toList();

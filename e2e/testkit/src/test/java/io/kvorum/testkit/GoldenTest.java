@@ -28,8 +28,8 @@ final class GoldenTest {
   }
 
   @Test
-  void script_otherOutput_failsWithDiff(@TempDir Path folder) throws Exception {
-    Path file = folder.resolve("x.txt");
+  void script_otherOutput_failsWithDiff(@TempDir Path directory) throws Exception {
+    Path file = directory.resolve("x.txt");
     Files.writeString(file, "echo a\n----\nb\n");
     assertThatThrownBy(() -> Golden.script(file, command -> "a"))
         .hasMessageContaining("- b")

@@ -41,7 +41,7 @@ final class ConsoleApi {
 
   Object answer(String name, ConsoleCall call) throws ClientFailure, IOException {
     if (config.readOnly() && Set.of("perform", "save", "bulkEdit", "revoke").contains(name)) {
-      throw new Refusal(Refusal.Kind.READ_ONLY, "");
+      throw new Rejection(Rejection.Kind.READ_ONLY, "");
     }
     return switch (name) {
       case "session" -> Map.of("operated", fleet.isOperated(), "readOnly", config.readOnly());
@@ -61,7 +61,7 @@ final class ConsoleApi {
     Connected store = connect(call.cluster());
     Client login = call.session().logins.get(call.cluster());
     if (login == null && config.storeLogin()) {
-      throw new Refusal(Refusal.Kind.LOGIN_NEEDED, "");
+      throw new Rejection(Rejection.Kind.LOGIN_NEEDED, "");
     }
     Client client = store.client().as(login == null ? store.client() : login);
     if (name.equals("members")) {
@@ -82,7 +82,7 @@ final class ConsoleApi {
       case "lease" -> new LeaseListing(client, call).read();
       case "revoke" -> new LeaseListing(client, call).revoke();
       case "usage", "changes", "bulkEdit" -> scan(name, keys, call);
-      default -> throw new Refusal(Refusal.Kind.BAD_REQUEST, "there is no call " + name);
+      default -> throw new Rejection(Rejection.Kind.BAD_REQUEST, "there is no call " + name);
     };
   }
 
@@ -118,8 +118,8 @@ final class ConsoleApi {
     Fleet.Address address;
     try {
       address = fleet.address(id);
-    } catch (Refusal e) {
-      if (old == null || e.kind != Refusal.Kind.KUBERNETES) {
+    } catch (Rejection e) {
+      if (old == null || e.kind != Rejection.Kind.KUBERNETES) {
         throw e;
       }
       address = old.address();

@@ -159,10 +159,10 @@ public final class ConsoleServer implements AutoCloseable {
     Object answer;
     try {
       answer = call(exchange, name);
-    } catch (ClientFailure | Refusal e) {
-      Refusal refusal = e instanceof ClientFailure failure ? Refusal.of(failure) : (Refusal) e;
-      status = refusal.kind.status;
-      answer = Map.of("error", refusal.kind, "details", String.valueOf(refusal.getMessage()));
+    } catch (ClientFailure | Rejection e) {
+      Rejection rejection = e instanceof ClientFailure failure ? Rejection.of(failure) : (Rejection) e;
+      status = rejection.kind.status;
+      answer = Map.of("error", rejection.kind, "details", String.valueOf(rejection.getMessage()));
     }
     send(exchange, status, "application/json", ConsoleCall.JSON.writeValueAsString(answer));
   }
@@ -176,15 +176,15 @@ public final class ConsoleServer implements AutoCloseable {
     }
     ConsoleSessions.Session session =
         found.orElseThrow(() ->
-            new Refusal(
-                config.storeLogin() ? Refusal.Kind.LOGIN_NEEDED : Refusal.Kind.SESSION_ENDED, ""));
+            new Rejection(
+                config.storeLogin() ? Rejection.Kind.LOGIN_NEEDED : Rejection.Kind.SESSION_ENDED, ""));
     if (name.equals("logout")) {
       sessions.end(session);
       return Map.of();
     }
     try {
       if (!session.calls.tryAcquire(QUEUE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
-        throw new Refusal(Refusal.Kind.BUSY, "");
+        throw new Rejection(Rejection.Kind.BUSY, "");
       }
     } catch (InterruptedException _) {
       throw ClientFailure.interrupted();
@@ -208,7 +208,7 @@ public final class ConsoleServer implements AutoCloseable {
     if (!own
         || !exchange.getRequestMethod().equals("POST")
         || header(exchange, "X-Kvorum-Console").isEmpty()) {
-      throw new Refusal(Refusal.Kind.FOREIGN, "only the console's own page may call it");
+      throw new Rejection(Rejection.Kind.FOREIGN, "only the console's own page may call it");
     }
   }
 
@@ -227,8 +227,8 @@ public final class ConsoleServer implements AutoCloseable {
                     token.getBytes(StandardCharsets.UTF_8))
                 : old.isPresent();
     if (!isAdmitted) {
-      throw new Refusal(
-          config.storeLogin() ? Refusal.Kind.LOGIN_NEEDED : Refusal.Kind.SESSION_ENDED, "");
+      throw new Rejection(
+          config.storeLogin() ? Rejection.Kind.LOGIN_NEEDED : Rejection.Kind.SESSION_ENDED, "");
     }
     old.ifPresent(before -> session.logins.putAll(before.logins));
     if (!user.isEmpty()) {
@@ -237,7 +237,7 @@ public final class ConsoleServer implements AutoCloseable {
         session.logins.put(call.cluster(), api.logIn(call));
       } catch (ClientFailure e) {
         call.audit("failedLogin", user, Map.of());
-        if (Refusal.of(e).kind == Refusal.Kind.UNREACHABLE) {
+        if (Rejection.of(e).kind == Rejection.Kind.UNREACHABLE) {
           sessions.forgive(user, call.address());
         }
         throw e;
@@ -263,7 +263,7 @@ public final class ConsoleServer implements AutoCloseable {
       throws IOException {
     byte[] body = exchange.getRequestBody().readNBytes(maxBytes + 1);
     if (body.length > maxBytes) {
-      throw new Refusal(Refusal.Kind.TOO_LARGE, "");
+      throw new Rejection(Rejection.Kind.TOO_LARGE, "");
     }
     try {
       return new ConsoleCall(
@@ -273,7 +273,7 @@ public final class ConsoleServer implements AutoCloseable {
           header(exchange, "User-Agent"),
           log);
     } catch (JacksonException _) {
-      throw new Refusal(Refusal.Kind.BAD_REQUEST, "the body is not JSON");
+      throw new Rejection(Rejection.Kind.BAD_REQUEST, "the body is not JSON");
     }
   }
 

@@ -57,7 +57,7 @@ final class ConsoleSessions {
   synchronized void begin(Session session) {
     sessions.values().removeIf(this::hasEnded);
     if (sessions.size() >= MAX_ENTRIES) {
-      throw new Refusal(Refusal.Kind.BUSY, "too many sessions");
+      throw new Rejection(Rejection.Kind.BUSY, "too many sessions");
     }
     session.used = clock.instant();
     sessions.put(session.id, session);
@@ -86,7 +86,7 @@ final class ConsoleSessions {
     if (count("user " + user) >= MAX_FAILURES
         || count(address) >= MAX_FAILURES_OF_ADDRESS
         || failures.size() >= MAX_ENTRIES) {
-      throw new Refusal(Refusal.Kind.TOO_MANY_ATTEMPTS, "");
+      throw new Rejection(Rejection.Kind.TOO_MANY_ATTEMPTS, "");
     }
     for (String key : List.of("user " + user, address)) {
       failures.put(key, new Failures(count(key) + 1, now.plus(LOCKOUT)));

@@ -25,19 +25,19 @@ public interface Fleet {
   }
 
   default Object clusters() {
-    throw new Refusal(Refusal.Kind.NO_OPERATOR, "");
+    throw new Rejection(Rejection.Kind.NO_OPERATOR, "");
   }
 
   default Object describe(String cluster) {
-    throw new Refusal(Refusal.Kind.NO_OPERATOR, "");
+    throw new Rejection(Rejection.Kind.NO_OPERATOR, "");
   }
 
   /// What the operator would do about an action. Nothing is changed.
   default Object plan(String cluster, JsonNode action) {
-    throw new Refusal(Refusal.Kind.NO_OPERATOR, "");
+    throw new Rejection(Rejection.Kind.NO_OPERATOR, "");
   }
 
   default Object perform(String cluster, JsonNode action) {
-    throw new Refusal(Refusal.Kind.NO_OPERATOR, "");
+    throw new Rejection(Rejection.Kind.NO_OPERATOR, "");
   }
 }

@@ -94,7 +94,7 @@ record KeyChanges(VisibleKeys keys, ConsoleCall call) {
   Progress bulkEdit() throws ClientFailure, IOException {
     String kind = call.text("kind");
     if (call.number("to") == 0 || (kind.equals("undo") && call.number("from") == 0)) {
-      throw new Refusal(Refusal.Kind.BAD_REQUEST, "a revision is missing");
+      throw new Rejection(Rejection.Kind.BAD_REQUEST, "a revision is missing");
     }
     var skipped = new ArrayList<Skipped>();
     List<RemoteStore> parts = keys.within(call.span());
@@ -116,7 +116,7 @@ record KeyChanges(VisibleKeys keys, ConsoleCall call) {
       switch (kind) {
         case "undo", "delete" -> revert(differences, report);
         case "copy", "rename" -> copy(differences, report);
-        default -> throw new Refusal(Refusal.Kind.BAD_REQUEST, "there is no kind " + kind);
+        default -> throw new Rejection(Rejection.Kind.BAD_REQUEST, "there is no kind " + kind);
       }
     } finally {
       if (!done.isEmpty()) {

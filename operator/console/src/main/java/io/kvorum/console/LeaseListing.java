@@ -74,7 +74,7 @@ record LeaseListing(Client client, ConsoleCall call) {
     try {
       return Long.parseUnsignedLong(call.text("id"), 16);
     } catch (NumberFormatException _) {
-      throw new Refusal(Refusal.Kind.BAD_REQUEST, "a lease ID is hexadecimal");
+      throw new Rejection(Rejection.Kind.BAD_REQUEST, "a lease ID is hexadecimal");
     }
   }
 }

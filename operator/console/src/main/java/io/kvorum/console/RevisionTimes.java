@@ -31,7 +31,7 @@ record RevisionTimes(VisibleKeys keys) {
     boolean hasClock = true;
     try {
       var _ = of(List.of());
-    } catch (Refusal _) {
+    } catch (Rejection _) {
       hasClock = false;
     }
     return new Overview(
@@ -69,7 +69,7 @@ record RevisionTimes(VisibleKeys keys) {
           .toList();
     } catch (ClientFailure e) {
       if (e.type() == ErrorType.UNIMPLEMENTED) {
-        throw new Refusal(Refusal.Kind.NO_CLOCK, "");
+        throw new Rejection(Rejection.Kind.NO_CLOCK, "");
       }
       throw e;
     }

@@ -72,7 +72,7 @@ record VisibleKeys(Client client, String user, List<KeySpan> readable, List<KeyS
               KeySpan.EVERYTHING.range().setRevision(Long.MAX_VALUE).build());
       return true;
     } catch (ClientFailure e) {
-      return Refusal.of(e).kind != Refusal.Kind.DENIED;
+      return Rejection.of(e).kind != Rejection.Kind.DENIED;
     }
   }
 
@@ -80,8 +80,8 @@ record VisibleKeys(Client client, String user, List<KeySpan> readable, List<KeyS
     try {
       return CommonName.of(Pem.certificates(Files.readString(Path.of(tls.certFile()))).getFirst());
     } catch (GeneralSecurityException e) {
-      throw new Refusal(
-          Refusal.Kind.STORE, "cannot read " + tls.certFile() + ": " + e.getMessage());
+      throw new Rejection(
+          Rejection.Kind.STORE, "cannot read " + tls.certFile() + ": " + e.getMessage());
     }
   }
 
@@ -122,8 +122,8 @@ record VisibleKeys(Client client, String user, List<KeySpan> readable, List<KeyS
   /// A request for a key that the user may read, for the sake of the revision.
   RangeRequest.Builder probe() {
     if (readable.isEmpty()) {
-      throw new Refusal(
-          client.user().isEmpty() ? Refusal.Kind.LOGIN_NEEDED : Refusal.Kind.DENIED,
+      throw new Rejection(
+          client.user().isEmpty() ? Rejection.Kind.LOGIN_NEEDED : Rejection.Kind.DENIED,
           user + " may read no key");
     }
     return RangeRequest.newBuilder().setKey(readable.getFirst().start()).setCountOnly(true);

@@ -46,7 +46,7 @@ final class ConsoleServerTest {
         _ -> {
           entered.release();
           released.acquireUninterruptibly();
-          throw new Refusal(Refusal.Kind.UNREACHABLE, "");
+          throw new Rejection(Rejection.Kind.UNREACHABLE, "");
         };
     return new ConsoleServer(
         new ConsoleConfig(
@@ -116,7 +116,7 @@ final class ConsoleServerTest {
     assertThat(send(server, "GET " + find("src=\"\\.(.+?)\"", page), "", "Host: localhost"))
         .startsWith("HTTP/1.1 200")
         .hasSizeLessThan(120_000);
-    assertThat(send(server, "GET /assets/../../Refusal.class", "", "Host: localhost"))
+    assertThat(send(server, "GET /assets/../../Rejection.class", "", "Host: localhost"))
         .startsWith("HTTP/1.1 404");
   }
 
@@ -182,10 +182,10 @@ final class ConsoleServerTest {
     var sessions = new ConsoleSessions(clock, IDLE);
     IntStream.range(0, ConsoleSessions.MAX_FAILURES)
         .forEach(i -> sessions.attempt("root", "10.0.0." + i));
-    assertThatThrownBy(() -> sessions.attempt("root", "10.0.1.1")).isInstanceOf(Refusal.class);
+    assertThatThrownBy(() -> sessions.attempt("root", "10.0.1.1")).isInstanceOf(Rejection.class);
     assertThatThrownBy(
             () -> IntStream.range(0, 30).forEach(i -> sessions.attempt("user" + i, "10.0.2.1")))
-        .isInstanceOf(Refusal.class);
+        .isInstanceOf(Rejection.class);
     now.set(Instant.EPOCH.plus(ConsoleSessions.LOCKOUT).plusSeconds(1));
     sessions.attempt("root", "10.0.2.1");
   }

@@ -157,7 +157,7 @@ final class ClusterModel {
             left.highestSerial(),
             left.earlier(),
             List.copyOf(redundant)),
-        start.refused(),
+        start.rejected(),
         List.copyOf(requests),
         start.recovery(),
         start.certificates(),

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 /// The steps that the operator would take if every step succeeded and nothing else failed. The real
 /// planner chooses each step, against a [ClusterModel].
 ///
-/// @param why the reason for the planner's wait or refusal; for `DONE`, why nothing is left to do
+/// @param why the reason for the planner's wait or rejection; for `DONE`, why nothing is left to do
 public record Forecast(List<Entry> entries, End end, String why) {
 
   /// How far the clock advances while the planner waits. An outage is tracked only if it is
@@ -52,7 +52,7 @@ public record Forecast(List<Entry> entries, End end, String why) {
     /// The planner waits for something that it cannot cause itself.
     WAITS,
     /// The desired Pod would be rejected, so the members keep their current Pods.
-    REFUSED,
+    REJECTED,
     /// What follows depends on data that only members can read.
     UNKNOWN
   }
@@ -157,20 +157,20 @@ public record Forecast(List<Entry> entries, End end, String why) {
 
   private static Forecast done(
       List<Entry> entries, DesiredState desired, ObservedState last, Step done) {
-    String refusal = last.refused().pod();
+    String rejection = last.rejected().pod();
     if (desired.paused()) {
       return new Forecast(entries, End.WAITS, done.reason());
     }
-    return refusal == null
+    return rejection == null
         ? new Forecast(entries, End.DONE, done.reason())
-        : new Forecast(entries, End.REFUSED, refusal);
+        : new Forecast(entries, End.REJECTED, rejection);
   }
 
   private static Forecast waits(
       List<Entry> entries, DesiredState desired, ObservedState last, Step wait) {
-    String refusal = last.refused().pod();
-    if (refusal != null && !last.clusterRecord().bootstrapped()) {
-      return new Forecast(entries, End.REFUSED, refusal);
+    String rejection = last.rejected().pod();
+    if (rejection != null && !last.clusterRecord().bootstrapped()) {
+      return new Forecast(entries, End.REJECTED, rejection);
     }
     String why =
         Stall.of(desired, last)

@@ -10,7 +10,7 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kvorum.console.Fleet;
-import io.kvorum.console.Refusal;
+import io.kvorum.console.Rejection;
 import io.kvorum.crds.BackupType;
 import io.kvorum.crds.MemberStatus;
 import io.kvorum.crds.StoreBackup;
@@ -177,13 +177,13 @@ final class KubernetesFleet implements Fleet {
               cluster,
               BackupCommand.schedule(api, cluster, action.path("schedule").textValue()),
               BackupType.FULL);
-      default -> throw new Refusal(Refusal.Kind.BAD_REQUEST, "there is no such action");
+      default -> throw new Rejection(Rejection.Kind.BAD_REQUEST, "there is no such action");
     };
   }
 
   private StoreCluster scale(StoreCluster cluster, JsonNode action, List<String> dryRun) {
     if (!action.path("replicas").isInt()) {
-      throw new Refusal(Refusal.Kind.BAD_REQUEST, "replicas is missing");
+      throw new Rejection(Rejection.Kind.BAD_REQUEST, "replicas is missing");
     }
     return api.client()
         .resource(cluster)
@@ -208,8 +208,8 @@ final class KubernetesFleet implements Fleet {
               .orElse(Map.of());
       if (cluster.getSpec().tls().client().source() != TlsSpec.Source.NONE
           && !secret.containsKey("ca.crt")) {
-        throw new Refusal(
-            Refusal.Kind.DENIED,
+        throw new Rejection(
+            Rejection.Kind.DENIED,
             "the keys need the right to read Secret " + MemberAccess.secrets(cluster).getLast());
       }
       List<Pod> pods = access.members(new Naming(PluginClient.name(cluster), namespace));
@@ -279,19 +279,19 @@ final class KubernetesFleet implements Fleet {
   private <T> T asCaller(Callable<T> work) {
     try {
       return work.call();
-    } catch (Refusal e) {
+    } catch (Rejection e) {
       throw e;
     } catch (Exception e) {
       int code =
           e instanceof KubernetesClientException answer
               ? answer.getCode()
               : HttpURLConnection.HTTP_BAD_REQUEST;
-      throw new Refusal(
+      throw new Rejection(
           code <= 0 || code >= HttpURLConnection.HTTP_INTERNAL_ERROR
-              ? Refusal.Kind.KUBERNETES
+              ? Rejection.Kind.KUBERNETES
               : code == HttpURLConnection.HTTP_FORBIDDEN
-                  ? Refusal.Kind.DENIED
-                  : Refusal.Kind.REFUSED,
+                  ? Rejection.Kind.DENIED
+                  : Rejection.Kind.REJECTED,
           api.explain(e));
     }
   }

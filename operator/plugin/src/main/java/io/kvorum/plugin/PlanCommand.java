@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
     description = {
       "Show what the operator would do after kubectl apply -f FILE.",
       "Nothing is changed. The plan assumes that every step succeeds. The exit code is 1 if"
-          + " Kubernetes or the operator would refuse the edit."
+          + " Kubernetes or the operator would reject the edit."
     })
 final class PlanCommand implements Callable<Integer> {
 
@@ -57,7 +57,7 @@ final class PlanCommand implements Callable<Integer> {
         out,
         Map.of("items", plans),
         plans.stream().map(PlanView::text).collect(Collectors.joining("\n")));
-    return plans.stream().anyMatch(plan -> plan.outcome() == Forecast.End.REFUSED) ? 1 : 0;
+    return plans.stream().anyMatch(plan -> plan.outcome() == Forecast.End.REJECTED) ? 1 : 0;
   }
 
   private PlanView plan(Manifest manifest) {

@@ -117,7 +117,7 @@ public record PlanView(
     return switch (forecast.end()) {
       case DONE -> "the operator would " + (steps == 0 ? "do nothing" : take);
       case WAITS -> first + "wait: " + forecast.why();
-      case REFUSED -> first + "refuse to create the new Pods: " + forecast.why();
+      case REJECTED -> first + "refuse to create the new Pods: " + forecast.why();
       case UNKNOWN -> first + "continue with steps that cannot be predicted: " + forecast.why();
     };
   }

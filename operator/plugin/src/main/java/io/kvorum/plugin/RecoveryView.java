@@ -157,7 +157,7 @@ record RecoveryView(
       boolean namesItsService) {
     var lines = new ArrayList<String>();
     if (status.hasQuorum()) {
-      lines.add("The cluster has a quorum, so a recovery would be refused.");
+      lines.add("The cluster has a quorum, so a recovery would be rejected.");
       return lines;
     }
     Optional<Survivor> best = best();

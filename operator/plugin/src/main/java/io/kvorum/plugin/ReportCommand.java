@@ -191,7 +191,7 @@ final class ReportCommand implements Runnable {
     return found;
   }
 
-  private void addLogs(String folder, Pod pod) {
+  private void addLogs(String directory, Pod pod) {
     var containers = new ArrayList<>(pod.getStatus().getInitContainerStatuses());
     containers.addAll(pod.getStatus().getContainerStatuses());
     for (ContainerStatus status : containers) {
@@ -201,7 +201,7 @@ final class ReportCommand implements Runnable {
               .inNamespace(pod.getMetadata().getNamespace())
               .withName(PluginClient.name(pod))
               .inContainer(status.getName());
-      String path = "%s/%s/%s".formatted(folder, PluginClient.name(pod), status.getName());
+      String path = "%s/%s/%s".formatted(directory, PluginClient.name(pod), status.getName());
       add(path + ".log", () -> tail(container));
       if (status.getRestartCount() > 0) {
         add(path + ".previous.log", () -> tail(container.terminated()));

@@ -258,7 +258,7 @@ public record StatusView(
 
   static String health(MemberStatus member, Instant now) {
     if (member.degradation() != null) {
-      return "sick";
+      return "degraded";
     }
     if (member.healthy()) {
       return "healthy";

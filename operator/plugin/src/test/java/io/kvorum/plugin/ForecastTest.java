@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /// A forecast names the steps that the operator then takes. They are taken in a
 /// [ClusterSimulation], which shares no code with the forecast's model: there Pods take time, and
-/// the store refuses steps.
+/// the store rejects steps.
 final class ForecastTest {
 
   private static final int SEEDS = 80;

@@ -47,17 +47,17 @@ final class PluginMainTest {
 
   @SuppressWarnings("NullAway.Init")
   @TempDir
-  private Path folder;
+  private Path directory;
 
   @BeforeEach
   void prepare() throws IOException {
     Files.writeString(
-        folder.resolve("credential"),
+        directory.resolve("credential"),
         """
         {"apiVersion": "client.authentication.k8s.io/v1", "kind": "ExecCredential", "status": {"token": "from-exec"}}
         """);
     Files.writeString(
-        folder.resolve("config"),
+        directory.resolve("config"),
         """
         current-context: here
         clusters:
@@ -70,7 +70,7 @@ final class PluginMainTest {
           - name: me
             user: {exec: {apiVersion: client.authentication.k8s.io/v1, command: cat, args: ["%s"]}}
         """
-            .formatted(server.url("/"), folder.resolve("credential")));
+            .formatted(server.url("/"), directory.resolve("credential")));
     answer(OURS + "storeclusters", 200, list(DEMO));
     answer(OURS + "storeclusters/demo", 200, DEMO);
     answer(OURS + "storeoperations", 403, status(403, "you may not list operations"));
@@ -93,7 +93,7 @@ final class PluginMainTest {
 
   private Result run(String line) {
     var words = new ArrayList<>(List.of(line.split(" ", -1)));
-    words.add(1, "--kubeconfig=" + folder.resolve("config"));
+    words.add(1, "--kubeconfig=" + directory.resolve("config"));
     var out = new StringWriter();
     var err = new StringWriter();
     int code = Main.run(words, new PrintWriter(out, true), new PrintWriter(err, true));
@@ -103,7 +103,7 @@ final class PluginMainTest {
   @Test
   void client_givesABusyMachineTimeToConnect() {
     try (var api = new PluginClient()) {
-      api.kubeconfig = folder.resolve("config");
+      api.kubeconfig = directory.resolve("config");
 
       assertThat(api.client().getConfiguration().getConnectionTimeout()).isEqualTo(30_000);
       assertThat(api.client().getConfiguration().getRequestTimeout()).isEqualTo(30_000);
@@ -309,7 +309,7 @@ final class PluginMainTest {
   void plan_asksByADryRun_whatKubectlApplyWouldSend() throws IOException, InterruptedException {
     Path file =
         Files.writeString(
-            folder.resolve("new.yaml"),
+            directory.resolve("new.yaml"),
             "kind: Namespace\n---\nkind: StoreCluster\nmetadata: {name: demo}\nspec: {version: '2'}");
     server
         .expect()
@@ -352,7 +352,7 @@ final class PluginMainTest {
   void report_hasWhatCanBeRead_withoutSecrets() throws IOException {
     answer(CORE + "pods" + OF_DEMO, 200, list(pod("demo-1")));
     log("demo-1", 10_000, 200, "it logs in with hush-hush\n");
-    Path file = folder.resolve("report.zip");
+    Path file = directory.resolve("report.zip");
 
     assertThat(run("report -f " + file).code()).isZero();
 

@@ -147,18 +147,18 @@ final class BackupObjects {
 
   /// Creates a Job that outlives the object that it is for, and ends by itself.
   ///
-  /// @return why it was refused; empty if it was not
+  /// @return why it was rejected; empty if it was not
   Optional<String> startAlone(HasMetadata deleted, String name, CtlJob command) {
     Job job = command.build(deleted, name);
     job.getMetadata().setOwnerReferences(List.of());
     job.getSpec().setActiveDeadlineSeconds(CLEAN_UP_LIMIT.toSeconds());
     job.getSpec().setTtlSecondsAfterFinished(Math.toIntExact(CLEAN_UP_LIMIT.toSeconds()));
-    return command.refusal().or(() -> create(deleted, job));
+    return command.rejection().or(() -> create(deleted, job));
   }
 
   /// Creates a Job.
   ///
-  /// @return why Kubernetes refused it; empty if it did not
+  /// @return why Kubernetes rejected it; empty if it did not
   Optional<String> create(HasMetadata owner, Job job) {
     try {
       new Jobs(client, owner).create(job);

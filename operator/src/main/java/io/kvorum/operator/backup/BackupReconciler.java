@@ -160,7 +160,7 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
                 orphaned,
                 outdated,
                 ahead,
-                command.refusal().orElse(null),
+                command.rejection().orElse(null),
                 command.deadline());
     if (SavedStatus.of(backup).startTime() == null) {
       return enqueue(backup, facts, command);
@@ -193,9 +193,9 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
       }
       Job job = command.build(backup, name);
       job.getSpec().setTtlSecondsAfterFinished(Math.toIntExact(FAILED_JOB_TTL.toSeconds()));
-      Optional<String> refusal = objects.create(backup, job);
-      if (refusal.isPresent()) {
-        return perform(saved, facts.refused(refusal.get()), command);
+      Optional<String> rejection = objects.create(backup, job);
+      if (rejection.isPresent()) {
+        return perform(saved, facts.rejected(rejection.get()), command);
       }
     }
     return saved;

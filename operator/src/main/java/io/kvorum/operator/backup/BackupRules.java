@@ -39,7 +39,7 @@ final class BackupRules {
   /// @param outdated whether the cluster may have got old volumes while the Job waited, or the Job
   ///   has waited for [Jobs#CLAIM_LIMIT]
   /// @param ahead the StoreBackup that it has to wait for
-  /// @param refusal why the operator's limits or Kubernetes refuse the Job
+  /// @param rejection why the operator's limits or Kubernetes reject the Job
   record Facts(
       Instant now,
       JobState job,
@@ -49,10 +49,10 @@ final class BackupRules {
       boolean orphaned,
       boolean outdated,
       @Nullable String ahead,
-      @Nullable String refusal,
+      @Nullable String rejection,
       Duration deadline) {
 
-    Facts refused(String why) {
+    Facts rejected(String why) {
       return new Facts(
           now, job, progress, source, clusterExists, orphaned, outdated, ahead, why, deadline);
     }
@@ -187,12 +187,12 @@ final class BackupRules {
           false);
     }
     Finding obstacle = facts.source().obstacle();
-    if (obstacle == null && facts.refusal() == null) {
+    if (obstacle == null && facts.rejection() == null) {
       return new BackupStep.Start();
     }
     Finding finding =
         Objects.requireNonNullElse(
-            obstacle, new Finding(Reason.JOB_REJECTED, "the Job is refused: " + facts.refusal()));
+            obstacle, new Finding(Reason.JOB_REJECTED, "the Job is rejected: " + facts.rejection()));
     Instant since =
         Objects.requireNonNullElse(
             SavedStatus.of(backup).startTime(),

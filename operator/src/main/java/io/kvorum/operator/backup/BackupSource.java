@@ -26,7 +26,7 @@ public record BackupSource(
     @Nullable Finding obstacle,
     @Nullable RestoredData restoredFrom) {
 
-  /// Reads a cluster's status. A cluster that refuses writes can still be saved.
+  /// Reads a cluster's status. A cluster that rejects writes can still be saved.
   public static BackupSource of(ClusterSettings settings, @Nullable StoreCluster cluster) {
     if (cluster == null || cluster.isMarkedForDeletion()) {
       String message =

@@ -194,14 +194,14 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
     metrics.reconciled(ResourceID.fromResource(schedule), settings, decision, status);
     tell(saved, before == null ? null : before.conditions(), status.conditions());
     decision.delete().forEach(name -> backups(schedule).withName(name).delete());
-    Optional<ObservedSchedule.Run> refused =
+    Optional<ObservedSchedule.Run> rejected =
         decision.create().flatMap(run -> create(saved, settings, run, inherited));
-    if (refused.isEmpty()) {
+    if (rejected.isEmpty()) {
       return decision;
     }
-    // The refusal counts as a failed run. That type then backs off, which ends the recursion.
+    // The rejection counts as a failed run. That type then backs off, which ends the recursion.
     List<ObservedSchedule.Run> runs =
-        Stream.concat(observed.runs().stream(), refused.stream()).toList();
+        Stream.concat(observed.runs().stream(), rejected.stream()).toList();
     return perform(
         saved,
         written,
@@ -243,7 +243,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
         client, schedule.getMetadata().getNamespace(), ScheduleState.stateName(schedule));
   }
 
-  /// Creates a run. If Kubernetes refuses it, returns it as a run that failed.
+  /// Creates a run. If Kubernetes rejects it, returns it as a run that failed.
   private Optional<ObservedSchedule.Run> create(
       StoreBackupSchedule schedule,
       ScheduleSettings settings,
@@ -260,7 +260,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
       String why = taken ? ApiRejection.message(e) : ApiRejection.messageOf(e).orElseThrow(() -> e);
       var failure =
           new BackupStep.Fail(
-              new Finding(Reason.BACKUP_REJECTED, "Kubernetes refuses the StoreBackup: " + why));
+              new Finding(Reason.BACKUP_REJECTED, "Kubernetes rejects the StoreBackup: " + why));
       return Optional.of(
           new ObservedSchedule.Run(
               run.name(), backup.getSpec(), BackupRules.status(backup, failure, run.startedAt())));

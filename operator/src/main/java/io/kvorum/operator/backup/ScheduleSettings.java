@@ -93,7 +93,7 @@ public final class ScheduleSettings {
     return Objects.requireNonNullElse(metadata.getGeneration(), 0L);
   }
 
-  /// The name under which the schedule claims a cluster's folder. It survives a deletion.
+  /// The name under which the schedule claims a cluster's directory. It survives a deletion.
   public String owner() {
     return CtlJob.owner(metadata);
   }

@@ -175,7 +175,7 @@ public final class CertificateObserver {
     } catch (GeneralSecurityException e) {
       fault = String.valueOf(e.getMessage());
     } catch (KubernetesClientException e) {
-      fault = CertificateSteps.refusal(e);
+      fault = CertificateSteps.rejection(e);
     }
     return new CertificateState(
         planes,

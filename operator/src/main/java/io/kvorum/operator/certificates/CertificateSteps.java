@@ -50,9 +50,9 @@ public final class CertificateSteps {
       }
       return new StepOutcome.Applied();
     } catch (GeneralSecurityException e) {
-      return new StepOutcome.Refused(String.valueOf(e.getMessage()));
+      return new StepOutcome.Rejected(String.valueOf(e.getMessage()));
     } catch (KubernetesClientException e) {
-      return new StepOutcome.Refused(refusal(e));
+      return new StepOutcome.Rejected(rejection(e));
     }
   }
 
@@ -71,7 +71,7 @@ public final class CertificateSteps {
                       Map.of("metadata", Map.of("annotations", Map.ofEntries(of.refreshed()))))));
       return new StepOutcome.Applied();
     } catch (CertificateException e) {
-      return new StepOutcome.Refused(String.valueOf(e.getMessage()));
+      return new StepOutcome.Rejected(String.valueOf(e.getMessage()));
     }
   }
 
@@ -120,7 +120,7 @@ public final class CertificateSteps {
 
   /// The message of a rejection; a transient error is thrown again. The administrator may have
   /// withheld access to Secrets and Certificates on purpose.
-  static String refusal(KubernetesClientException e) {
+  static String rejection(KubernetesClientException e) {
     String message = ApiRejection.messageOf(e).orElseThrow(() -> e);
     return e.getCode() == HttpURLConnection.HTTP_FORBIDDEN
         ? message

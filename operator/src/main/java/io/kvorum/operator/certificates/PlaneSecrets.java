@@ -100,7 +100,7 @@ record PlaneSecrets(
     return bundle().chain("ca.crt").containsAll(source().chain("ca.crt"));
   }
 
-  /// Whether those who accept the bundle's certificate may refuse that of the source. A renewed CA
+  /// Whether those who accept the bundle's certificate may reject that of the source. A renewed CA
   /// has the same key, so it is no other CA.
   boolean changesAuthority() throws GeneralSecurityException {
     Certificates bundle = bundle();

@@ -44,13 +44,13 @@ public final class TlsRotationRules {
     return Optional.empty();
   }
 
-  /// What the user has to fix: a source that cannot be used, or a write that Kubernetes refuses.
+  /// What the user has to fix: a source that cannot be used, or a write that Kubernetes rejects.
   public static Optional<String> fault(ObservedState observed) {
     return Optional.ofNullable(observed.certificates().fault())
         .or(() ->
             steps(observed.certificates())
-                .filter(observed.refused().steps()::containsKey)
-                .map(step -> step.reason() + ": " + observed.refused().steps().get(step))
+                .filter(observed.rejected().steps()::containsKey)
+                .map(step -> step.reason() + ": " + observed.rejected().steps().get(step))
                 .findFirst());
   }
 

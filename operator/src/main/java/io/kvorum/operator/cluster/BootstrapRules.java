@@ -29,7 +29,7 @@ final class BootstrapRules {
     if (!there.peerService() || there.bootstrapState() == ObservedState.BootstrapState.ABSENT) {
       return Optional.of(
           new Step.Wait(
-              "Kubernetes refused the peer Service or the bootstrap ConfigMap, which the"
+              "Kubernetes rejected the peer Service or the bootstrap ConfigMap, which the"
                   + " first member needs"));
     }
     Optional<Finding> obstacle = RestoreRules.obstacle(s);
@@ -46,7 +46,7 @@ final class BootstrapRules {
   /// The first member's StoreMember fixes its peer URL. So it is not created while the Pod would be
   /// rejected, because the edit that fixes the spec may change the URL's scheme.
   private static Step announce(Situation s) {
-    if (!s.observed().refused().acceptsPod()) {
+    if (!s.observed().rejected().acceptsPod()) {
       return s.awaitAcceptedPod();
     }
     Optional<ClusterRecord.Operation> begun =
@@ -100,7 +100,7 @@ final class BootstrapRules {
     Step.StartsAs startsAs =
         RestoreRules.applies(s) ? Step.StartsAs.EXISTING : Step.StartsAs.FROM_CONFIG_MAP;
     return switch (seed.pod()) {
-      case PodState.Absent() when !s.observed().refused().acceptsPod() -> s.awaitAcceptedPod();
+      case PodState.Absent() when !s.observed().rejected().acceptsPod() -> s.awaitAcceptedPod();
       case PodState.Absent() ->
           RepairRules.createPod(s, seed, startsAs, "it is the first member of the cluster");
       case PodState.Present pod -> await(s, seed, pod);

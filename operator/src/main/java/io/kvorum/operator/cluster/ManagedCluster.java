@@ -69,7 +69,7 @@ final class ManagedCluster implements AutoCloseable {
   private static final Duration QUICK_START = Duration.ofSeconds(5);
 
   /// The store intentionally rejects membership changes for a few seconds after a change.
-  private static final Duration AFTER_A_REFUSAL = Duration.ofSeconds(1);
+  private static final Duration AFTER_A_REJECTION = Duration.ofSeconds(1);
 
   /// A hung member causes no Kubernetes event, so a stable cluster is polled too.
   private static final Duration STABLE_POLL_INTERVAL = Duration.ofSeconds(5);
@@ -98,7 +98,7 @@ final class ManagedCluster implements AutoCloseable {
   private final StepExecutor executor;
   private final ClusterAccounts users;
 
-  private final RejectedSteps refusals = new RejectedSteps();
+  private final RejectedSteps rejections = new RejectedSteps();
 
   /// Kept while the spec is the same, because it caches the desired state.
   private ClusterSettings settings;
@@ -256,7 +256,7 @@ final class ManagedCluster implements AutoCloseable {
         observer.observe(
             cluster,
             settings,
-            new Observer.Surroundings(found, refusals.at(shared.clock().instant())));
+            new Observer.Surroundings(found, rejections.at(shared.clock().instant())));
     // A volume that has grown meanwhile would make the cluster look ready with its former quota.
     return observer.smallestVolumeBytes(settings) == volumeBytes ? view : observe(cluster);
   }
@@ -265,16 +265,16 @@ final class ManagedCluster implements AutoCloseable {
     boolean isUrgent =
         StandbyRules.urgent(new Situation(settings.desired(), view.observed()))
             .anyMatch(step::equals);
-    return refusals.attempt(
+    return rejections.attempt(
         step, isUrgent, () -> executor.perform(settings, view, step), shared.clock());
   }
 
-  /// An edit may be the fix for what Kubernetes refused, so everything is tried again.
+  /// An edit may be the fix for what Kubernetes rejected, so everything is tried again.
   private void followSpec(StoreCluster cluster) {
     if (!cluster.getSpec().equals(spec)) {
       settings = ClusterSettings.of(cluster, shared.policy());
       spec = cluster.getSpec();
-      refusals.clear();
+      rejections.clear();
     }
   }
 
@@ -357,8 +357,8 @@ final class ManagedCluster implements AutoCloseable {
 
   private static Duration pause(Step step, StepOutcome outcome) {
     return switch (outcome) {
-      case StepOutcome.Applied _, StepOutcome.Refused _ -> AFTER_A_WRITE;
-      case StepOutcome.Conflict _, StepOutcome.NotApplied _ -> AFTER_A_REFUSAL;
+      case StepOutcome.Applied _, StepOutcome.Rejected _ -> AFTER_A_WRITE;
+      case StepOutcome.Conflict _, StepOutcome.NotApplied _ -> AFTER_A_REJECTION;
       case StepOutcome.Nothing _ ->
           step instanceof Step.Done ? STABLE_POLL_INTERVAL : WHILE_WAITING;
     };
@@ -371,7 +371,7 @@ final class ManagedCluster implements AutoCloseable {
             + ": "
             + step.reason()
             + switch (outcome) {
-              case StepOutcome.Refused(String why) -> "; rejected by Kubernetes: " + why;
+              case StepOutcome.Rejected(String why) -> "; rejected by Kubernetes: " + why;
               case StepOutcome.Conflict(String why) -> "; failed: " + why;
               case StepOutcome.NotApplied(String why) -> "; failed: " + why;
               case StepOutcome.Applied _, StepOutcome.Nothing _ -> "";

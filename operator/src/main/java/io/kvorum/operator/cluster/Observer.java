@@ -99,8 +99,8 @@ public final class Observer {
 
   /// What the caller has found out itself.
   ///
-  /// @param refused the steps that Kubernetes recently rejected
-  public record Surroundings(CertificateState certificates, Map<Step, String> refused) {}
+  /// @param rejected the steps that Kubernetes recently rejected
+  public record Surroundings(CertificateState certificates, Map<Step, String> rejected) {}
 
   /// The record in a StoreState. A new cluster has none yet.
   public static ClusterRecord clusterRecord(@Nullable StoreState state, String uid) {
@@ -181,8 +181,8 @@ public final class Observer {
                 strays(clusterRecord, records, pods, statuses),
                 volumes,
                 claimsRead.values()),
-            new ObservedState.Refused(
-                SpaceRules.quotaRefusal(settings.desired(), members)
+            new ObservedState.Rejected(
+                SpaceRules.quotaRejection(settings.desired(), members)
                     .or(() ->
                         movedVolume(
                                 naming,
@@ -190,9 +190,9 @@ public final class Observer {
                                     .map(volumes::get)
                                     .filter(Objects::nonNull))
                             .filter(_ -> recovery == null))
-                    .or(() -> podRefusal(settings, around.certificates(), pods.values()))
+                    .or(() -> podRejection(settings, around.certificates(), pods.values()))
                     .orElse(null),
-                around.refused()),
+                around.rejected()),
             OperationMapper.requests(operations),
             recoveries.observe(
                 cluster,
@@ -238,7 +238,7 @@ public final class Observer {
   }
 
   /// Why the desired Pod cannot be created.
-  private Optional<String> podRefusal(
+  private Optional<String> podRejection(
       ClusterSettings settings, CertificateState certificates, Collection<Pod> pods) {
     if (!certificates.usable()) {
       return Optional.of(
@@ -249,10 +249,10 @@ public final class Observer {
                       .orElse("the members have no certificates yet")));
     }
     return PodTemplate.fault(settings)
-        .or(() -> PodTemplate.refusalOfMemory(settings, pods))
+        .or(() -> PodTemplate.rejectionOfMemory(settings, pods))
         .or(() ->
             caches.mayCreatePods(settings.naming().namespace())
-                ? trial.refusal(settings, pods, clock.instant())
+                ? trial.rejection(settings, pods, clock.instant())
                 : Optional.empty());
   }
 

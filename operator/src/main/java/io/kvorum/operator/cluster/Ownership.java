@@ -153,7 +153,7 @@ public final class Ownership {
     }
     return ClusterObjects.hasItsMetadata(settings, claim(settings, there))
         ? new StepOutcome.Applied()
-        : new StepOutcome.Refused(
+        : new StepOutcome.Rejected(
             "Kubernetes changed the metadata while storing it; check its admission webhooks");
   }
 

@@ -33,9 +33,9 @@ public final class RejectedSteps {
 
   private record Repeats(int count, Instant since) {}
 
-  private record Refusal(String why, Instant at, boolean isUrgent) {}
+  private record Rejection(String why, Instant at, boolean isUrgent) {}
 
-  private final Map<Step, Refusal> steps = new LinkedHashMap<>();
+  private final Map<Step, Rejection> steps = new LinkedHashMap<>();
 
   /// The number of conflicts per step. A count is reset when its step no longer conflicts, and all
   /// are reset when the planner is done.
@@ -86,14 +86,14 @@ public final class RejectedSteps {
       repeats.remove(step);
     } else if (isUndone(step, now)) {
       return count(
-          step, new StepOutcome.Refused("another controller or a webhook keeps undoing this"), now);
+          step, new StepOutcome.Rejected("another controller or a webhook keeps undoing this"), now);
     }
     if (outcome instanceof StepOutcome.Conflict(String why)) {
       return conflicts.merge(step, 1, Integer::sum) < MOST_CONFLICTS
           ? outcome
-          : count(step, new StepOutcome.Refused(why), now);
+          : count(step, new StepOutcome.Rejected(why), now);
     }
-    if (outcome instanceof StepOutcome.Refused(String why)) {
+    if (outcome instanceof StepOutcome.Rejected(String why)) {
       add(step, why, now);
     } else if (outcome instanceof StepOutcome.NotApplied(String why) && step.yieldsAfterFailure()) {
       add(step, why, now);
@@ -106,9 +106,9 @@ public final class RejectedSteps {
   /// Records a step that clients wait for. If it keeps failing, it takes turns with the others.
   StepOutcome recordUrgent(Step step, StepOutcome outcome, Instant now) {
     StepOutcome result = count(step, outcome, now);
-    if (result instanceof StepOutcome.Refused(String why)
+    if (result instanceof StepOutcome.Rejected(String why)
         && !(outcome instanceof StepOutcome.Applied)) {
-      steps.put(step.identity(), new Refusal(why, now, true));
+      steps.put(step.identity(), new Rejection(why, now, true));
       othersHadTurn = false;
     }
     return result;
@@ -121,15 +121,15 @@ public final class RejectedSteps {
   }
 
   public void add(Step step, String why, Instant now) {
-    steps.put(step.identity(), new Refusal(why, now, false));
+    steps.put(step.identity(), new Rejection(why, now, false));
   }
 
   public Map<Step, String> at(Instant now) {
     steps
         .values()
-        .removeIf(refusal ->
-            (refusal.isUrgent() && othersHadTurn && hasPassed(URGENT_RETRY, refusal.at(), now))
-                || hasPassed(busy ? LONGEST_DEFERRAL : TRIED_AGAIN_AFTER, refusal.at(), now));
+        .removeIf(rejection ->
+            (rejection.isUrgent() && othersHadTurn && hasPassed(URGENT_RETRY, rejection.at(), now))
+                || hasPassed(busy ? LONGEST_DEFERRAL : TRIED_AGAIN_AFTER, rejection.at(), now));
     return steps.entrySet().stream()
         .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, e -> e.getValue().why()));
   }

@@ -95,7 +95,7 @@ public final class StepExecutor {
           || e.getCode() == HttpURLConnection.HTTP_NOT_FOUND) {
         return new StepOutcome.Conflict(ApiRejection.message(e));
       }
-      return new StepOutcome.Refused(ApiRejection.messageOf(e).orElseThrow(() -> e));
+      return new StepOutcome.Rejected(ApiRejection.messageOf(e).orElseThrow(() -> e));
     }
   }
 
@@ -222,7 +222,7 @@ public final class StepExecutor {
   }
 
   private static StepOutcome notOwned(HasMetadata object) {
-    return new StepOutcome.Refused(
+    return new StepOutcome.Rejected(
         "%s %s already exists and does not belong to this cluster"
             .formatted(object.getKind(), object.getMetadata().getName()));
   }
@@ -258,7 +258,7 @@ public final class StepExecutor {
 
   private StepOutcome createPod(ClusterSettings used, Step.CreatePod step) {
     return PodTemplate.fault(used)
-        .<StepOutcome>map(StepOutcome.Refused::new)
+        .<StepOutcome>map(StepOutcome.Rejected::new)
         .orElseGet(() -> create(used, ClusterObjects.pod(used, step)));
   }
 
@@ -463,7 +463,7 @@ public final class StepExecutor {
       call.accept(endpoint);
       return new StepOutcome.Applied();
     } catch (StoreException e) {
-      return new StepOutcome.NotApplied(Objects.requireNonNullElse(e.getMessage(), "refused"));
+      return new StepOutcome.NotApplied(Objects.requireNonNullElse(e.getMessage(), "rejected"));
     }
   }
 }

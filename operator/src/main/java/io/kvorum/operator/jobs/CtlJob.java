@@ -55,7 +55,7 @@ import org.slf4j.LoggerFactory;
 /// termination message, where [Jobs] reads it.
 public final class CtlJob {
 
-  /// An empty folder that the command may fill, for `--work-dir`.
+  /// An empty directory that the command may fill, for `--work-dir`.
   public static final String WORK_DIR = "/var/lib/kvorum-work";
 
   /// The exit code with which `ctl` reports a failure, after its own retries.
@@ -306,13 +306,13 @@ public final class CtlJob {
   }
 
   /// Why the operator's limits forbid the Job, or its template cannot be used.
-  public Optional<String> refusal() {
+  public Optional<String> rejection() {
     PodPolicy policy = settings.policy();
     PodPatch patched = podSpec();
     return policy
-        .refusalOfOverrides(Stream.concat(pod.overrides(), choices.stream().distinct()).toList())
+        .rejectionOfOverrides(Stream.concat(pod.overrides(), choices.stream().distinct()).toList())
         .or(() -> Optional.ofNullable(patched.fault()))
-        .or(() -> policy.refusalOfImages(patched.spec()));
+        .or(() -> policy.rejectionOfImages(patched.spec()));
   }
 
   private PodPatch podSpec() {

@@ -199,7 +199,7 @@ final class JobMapper {
             .filter(message ->
                 Stream.of("unbound immediate", "ephemeral volume", "could not find v1.Persistent")
                     .noneMatch(message::contains));
-    Optional<String> refused =
+    Optional<String> rejected =
         container(pod)
             .map(ContainerState::getWaiting)
             .filter(each -> each.getReason() != null && !STARTING.contains(each.getReason()))
@@ -210,7 +210,7 @@ final class JobMapper {
             : "";
     return waiting(
         job.getMetadata().getName(),
-        unscheduled.or(() -> refused).or(() -> warning.apply(pod)).map(why -> why + hint));
+        unscheduled.or(() -> rejected).or(() -> warning.apply(pod)).map(why -> why + hint));
   }
 
   private static JobState waiting(String job, Optional<String> obstacle) {

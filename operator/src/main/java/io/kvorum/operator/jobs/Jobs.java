@@ -84,7 +84,7 @@ public final class Jobs {
 
   /// Creates a Job. It is fine if the name exists: [#state] tells whose it is.
   ///
-  /// @throws KubernetesClientException if Kubernetes refuses it
+  /// @throws KubernetesClientException if Kubernetes rejects it
   public void create(Job job) {
     try {
       client.resource(job).create();

@@ -134,8 +134,8 @@ public final class MemberCalls implements MemberStatusSource {
         .forEach(snapshots::remove);
   }
 
-  /// A sick member counts towards the quorum only if it keeps up with its leader. One whose disk
-  /// hangs, or whose messages are lost, still names a leader.
+  /// A degraded member counts towards the quorum only if it keeps up with its leader. One whose
+  /// disk hangs, or whose messages are lost, still names a leader.
   private StatusReply confirmed(StatusReply reply, MemberEndpoint endpoint) {
     try {
       if (!reply.degradation().isEmpty() && !reply.leader().isEmpty()) {

@@ -57,7 +57,7 @@ public final class MembershipRules {
     if (voter.healthy()) {
       return voter.member() == null || !s.isCrashLooping(voter.member());
     }
-    // A sick voter has an outage while it is up.
+    // A degraded voter has an outage while it is up.
     boolean isSlow =
         s.recordedDegradation(voter).isPresent()
             && s.diagnose(voter).reason() == Reason.NOT_RESPONDING;
@@ -72,7 +72,7 @@ public final class MembershipRules {
     if (own.size() <= s.size()) {
       return Optional.empty();
     }
-    ListedMember victim = orSickVoter(s, victim(s, own));
+    ListedMember victim = orDegradedVoter(s, victim(s, own));
     if (s.isSuspended(victim.member())) {
       return Optional.of(
           new Step.Wait(victim.name() + " is suspended, and is not removed until it is resumed"));
@@ -113,8 +113,8 @@ public final class MembershipRules {
             .isPresent();
   }
 
-  /// The quorum must not depend on a sick voter for as long as a drain or a person may take.
-  private static ListedMember orSickVoter(Situation s, ListedMember victim) {
+  /// The quorum must not depend on a degraded voter for as long as a drain or a person may take.
+  private static ListedMember orDegradedVoter(Situation s, ListedMember victim) {
     ObservedMember member = Objects.requireNonNull(victim.member());
     boolean staysAway =
         isAwayDuringMove(s, victim)
@@ -162,7 +162,7 @@ public final class MembershipRules {
                     (ListedMember listed) -> !(isLeaving(s, listed) && mayLose(s, listed)))
                 .thenComparing(ListedMember::healthy)
                 .thenComparing(listed -> listed.healthy() || !due(s, listed))
-                .thenComparing(listed -> !listed.sick())
+                .thenComparing(listed -> !listed.degraded())
                 .thenComparing(listed -> !s.isCrashLooping(Objects.requireNonNull(listed.member())))
                 .thenComparing(
                     listed -> Objects.requireNonNull(listed.member()), s.spread().fullestFirst())
@@ -280,7 +280,7 @@ public final class MembershipRules {
     return s.recordedDegradation(voter)
         .or(() ->
             Optional.of(voter)
-                .filter(ListedMember::sick)
+                .filter(ListedMember::degraded)
                 .map(_ ->
                     new ClusterRecord.Degradation(
                         voter.name(), s.diagnose(voter).why(), s.nextSerial())));
@@ -352,10 +352,10 @@ public final class MembershipRules {
     };
   }
 
-  /// Gives up an optional move whose successor is refused, fits no node or does not start.
+  /// Gives up an optional move whose successor is rejected, fits no node or does not start.
   public static Optional<Step> giveUpMove(Situation s) {
-    boolean refused =
-        s.observed().refused().steps().keySet().stream()
+    boolean rejected =
+        s.observed().rejected().steps().keySet().stream()
             .anyMatch(step -> step instanceof Step.CreateVolume || step instanceof Step.CreatePod);
     return s.operation()
         .filter(o ->
@@ -365,7 +365,7 @@ public final class MembershipRules {
         .map(o -> s.member(o.target()))
         .filter(next ->
             !next.seesLeader()
-                && (refused
+                && (rejected
                     || (!mayBeBusy(s, next)
                         && !s.operationIsYoungerThan(
                             next.has(PodState.Problem.UNSCHEDULABLE)

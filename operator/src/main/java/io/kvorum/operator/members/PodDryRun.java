@@ -44,7 +44,7 @@ public final class PodDryRun {
       Pattern.compile(
           "exceeded quota: \\S+, requested: (?<requested>\\S+), used: (?<used>\\S+), limited: (?<limited>\\S+)");
 
-  private record Answer(List<Object> subject, @Nullable String refusal, Instant at) {}
+  private record Answer(List<Object> subject, @Nullable String rejection, Instant at) {}
 
   private final KubernetesClient client;
   private @Nullable Answer known;
@@ -55,7 +55,7 @@ public final class PodDryRun {
 
   /// The reason why the desired Pod is rejected. Empty if it is accepted, or if all Pods already
   /// match it.
-  public Optional<String> refusal(ClusterSettings settings, Collection<Pod> pods, Instant now) {
+  public Optional<String> rejection(ClusterSettings settings, Collection<Pod> pods, Instant now) {
     DesiredState desired = settings.desired();
     String template = desired.templates().of(desired.peerScheme());
     List<Object> subject = List.of(template, settings.inheritedMetadata());
@@ -78,7 +78,7 @@ public final class PodDryRun {
 
       known = new Answer(subject, ask(settings, desired, older), now);
     }
-    return Optional.ofNullable(known.refusal());
+    return Optional.ofNullable(known.rejection());
   }
 
   /// Tries `newer` first, so that an outage that ends in between is not blamed on `older`.

@@ -103,7 +103,7 @@ public final class RepairRules {
     return switch (member.pod()) {
       case PodState.Absent() ->
           DataSafety.hasData(member)
-                  && (!s.isNeverSeen() || s.observed().refused().acceptsPod())
+                  && (!s.isNeverSeen() || s.observed().rejected().acceptsPod())
                   && (member.record().phase().votes() || member.seed() || !s.awaitsSecondLearner())
               ? Optional.of(createPod(s, member, Step.StartsAs.EXISTING, "it has no Pod"))
               : Optional.empty();
@@ -206,7 +206,7 @@ public final class RepairRules {
             .collect(Collectors.toSet());
     boolean givesUp =
         pod.exitCode().orElse(0) == 1
-            && s.observed().refused().acceptsPod()
+            && s.observed().rejected().acceptsPod()
             && pod.node().mayBeReady();
     return (listed.entry().name().isEmpty() || givesUp) && !pod.initialPeerUrls().equals(peerUrls);
   }

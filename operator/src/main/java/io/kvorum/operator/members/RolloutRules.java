@@ -30,7 +30,7 @@ public final class RolloutRules {
         s.learners().stream().filter(listed -> listed.member() != null).toList();
     boolean noRoom =
         learners.stream().anyMatch(listed -> lacksRoom(s, listed))
-            || s.observed().refused().steps().keySet().stream()
+            || s.observed().rejected().steps().keySet().stream()
                 .anyMatch(
                     step -> step instanceof Step.CreateVolume || step instanceof Step.CreatePod);
     boolean underWay = s.operation().filter(o -> o.type() == ChangeType.UPDATE_MEMBER).isPresent();
@@ -119,15 +119,15 @@ public final class RolloutRules {
         && s.desired().peerScheme() == Scheme.HTTPS;
   }
 
-  /// A restart in progress is completed first, and the leader is restarted last. Only a sick voter
-  /// comes after it, because it could not show that the new settings work.
+  /// A restart in progress is completed first, and the leader is restarted last. Only a degraded
+  /// voter comes after it, because it could not show that the new settings work.
   private static ListedMember chosen(Situation s, List<ListedMember> behind) {
     return behind.stream()
         .min(
             Comparator.comparing(ListedMember::healthy)
                 .thenComparing(listed -> canServe(s, listed))
                 .thenComparing(listed -> !s.operationIs(ChangeType.UPDATE_MEMBER, listed.name()))
-                .thenComparing(ListedMember::sick)
+                .thenComparing(ListedMember::degraded)
                 .thenComparing(s::leads)
                 .thenComparing(Comparator.comparingInt(Situation::serial).reversed()))
         .orElseThrow();
@@ -154,11 +154,11 @@ public final class RolloutRules {
     return s.within(ChangeType.UPDATE_MEMBER, listed.name(), reason, step);
   }
 
-  /// A sick member that still votes turns ready as soon as the quorum needs it.
+  /// A degraded member that still votes turns ready as soon as the quorum needs it.
   private static boolean canServe(Situation s, ListedMember listed) {
     ObservedMember member = listed.member();
-    return (member != null && member.isSick())
-        ? listed.healthy() && !s.mayBeSickFromEdit(member)
+    return (member != null && member.isDegraded())
+        ? listed.healthy() && !s.mayBeDegradedFromEdit(member)
         : listed.ready();
   }
 

@@ -98,14 +98,14 @@ public final class SpaceRules {
     return Math.min(usage.quotaBytes(), s.desired().quota().bytes());
   }
 
-  /// Whether the store refuses writes while a member still lacks a quota that was raised.
+  /// Whether the store rejects writes while a member still lacks a quota that was raised.
   public static boolean awaitsRaisedQuota(Situation s) {
     return noSpace(s).findAny().isPresent()
         && usages(s).anyMatch(usage -> usage.quotaBytes() < s.desired().quota().bytes());
   }
 
   /// Why no member may restart with the desired quota: it is lower, and the data would not fit.
-  public static Optional<String> quotaRefusal(DesiredState desired, List<ObservedMember> members) {
+  public static Optional<String> quotaRejection(DesiredState desired, List<ObservedMember> members) {
     DesiredState.Quota quota = desired.quota();
     return members.stream()
         .map(ObservedMember::space)

@@ -44,15 +44,15 @@ public final class SuspensionRules {
   }
 
   /// Why a member that the spec names is not suspended.
-  public static Optional<String> refusal(DesiredState desired, ObservedState observed) {
+  public static Optional<String> rejection(DesiredState desired, ObservedState observed) {
     var s = new Situation(desired, observed);
     return desired.suspendedMembers().stream()
         .sorted()
-        .flatMap(name -> refusal(s, name).map(why -> name + " is not suspended: " + why).stream())
+        .flatMap(name -> rejection(s, name).map(why -> name + " is not suspended: " + why).stream())
         .findFirst();
   }
 
-  private static Optional<String> refusal(Situation s, String name) {
+  private static Optional<String> rejection(Situation s, String name) {
     ObservedMember member = s.member(name);
     if (s.desired().runsEtcd()) {
       return Optional.of("upstream etcd's image has no command for it");
@@ -72,8 +72,8 @@ public final class SuspensionRules {
     if (!member.isReady() && !member.seesLeader()) {
       return Optional.empty();
     }
-    if (!s.observed().refused().acceptsPod()) {
-      return Optional.of("its next Pod would be refused");
+    if (!s.observed().rejected().acceptsPod()) {
+      return Optional.of("its next Pod would be rejected");
     }
     long others =
         s.voters().stream()

@@ -23,7 +23,7 @@ public record Canary(Situation s) {
 
   /// Rule 1.
   public boolean provesNewSettings() {
-    return s.observed().refused().acceptsPod()
+    return s.observed().rejected().acceptsPod()
         && members().stream().anyMatch(this::worksWithNewSettings);
   }
 
@@ -33,7 +33,7 @@ public record Canary(Situation s) {
 
   /// Whether the member's next Pod is built from the old settings.
   public boolean getsOldSettings(String name) {
-    return !s.observed().refused().acceptsPod() || isAwaitedBy(name);
+    return !s.observed().rejected().acceptsPod() || isAwaitedBy(name);
   }
 
   /// Rule 2.
@@ -55,8 +55,8 @@ public record Canary(Situation s) {
             .anyMatch(other -> !other.equals(member) && mayBeCanary(other, member));
   }
 
-  /// A sick voter that is cut off leaves before its successor joins, so that one is no canary. If
-  /// it fails, the next ones try the new and the old settings in turns.
+  /// A degraded voter that is cut off leaves before its successor joins, so that one is no canary.
+  /// If it fails, the next ones try the new and the old settings in turns.
   private boolean replacesRemovedCopy(ObservedMember member) {
     int attempt = attempt(member);
     return attempt == 1 || (attempt % 2 == 1 && needsRepair());
@@ -84,7 +84,7 @@ public record Canary(Situation s) {
     return voters % 2 == 0 && voters < s.desired().replicas();
   }
 
-  /// Which successor of a removed sick voter this is, counted from 1.
+  /// Which successor of a removed degraded voter this is, counted from 1.
   private int attempt(ObservedMember member) {
     ClusterRecord.Replacement latest = s.clusterRecord().lastReplacement();
     return latest != null
@@ -185,7 +185,7 @@ public record Canary(Situation s) {
   /// counts the lost Pod.
   public boolean givesUpOldSettings(String name, Instant rejectedSince) {
     return isAwaitedBy(name)
-        && s.observed().refused().acceptsPod()
+        && s.observed().rejected().acceptsPod()
         && !isNodeDown(Objects.requireNonNull(s.member(name)))
         && isOverdue(rejectedSince);
   }

@@ -44,7 +44,7 @@ public record ClusterRecord(
   public record Replacement(
       String member, Instant at, String reason, @Nullable Degradation degradation) {}
 
-  /// Marks the replacement of a member that was sick when it began.
+  /// Marks the replacement of a member that was degraded when it began.
   ///
   /// @param why is only shown
   /// @param firstSerial the lowest serial that its successor can have

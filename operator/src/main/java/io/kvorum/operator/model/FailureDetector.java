@@ -22,7 +22,7 @@ public final class FailureDetector {
   /// A member that has exited this often with the same known cause will do so again.
   private static final int REPEATED = 2;
 
-  /// A successor that falls sick within this time shows that replacing does not help.
+  /// A successor that becomes degraded within this time shows that replacing does not help.
   private static final Duration RELAPSE = Duration.ofDays(1);
 
   /// A sound member shows these while it fetches a snapshot. Its successor would need the same one.
@@ -82,8 +82,8 @@ public final class FailureDetector {
           "another member responds at its address",
           "it returns when its Pod has its own address");
     }
-    if (member.isSick()) {
-      return ofDegradation("it is sick: " + up.degradation());
+    if (member.isDegraded()) {
+      return ofDegradation("it is degraded: " + up.degradation());
     }
     if (up.leaderId().isEmpty()) {
       String advice = "check NetworkPolicies and DNS for port " + Naming.PEER_PORT;
@@ -104,7 +104,7 @@ public final class FailureDetector {
   private MemberDiagnosis ofDegradation(String why) {
     String advice =
         "check "
-            + (s.mayBeSickFromEdit(member) ? "the last spec change, " : "")
+            + (s.mayBeDegradedFromEdit(member) ? "the last spec change, " : "")
             + "its node, its volume and its network";
     // A voter without a leader cannot be left: no member joins while it is there.
     if (member.seesLeader() && s.spread().voters().stream().anyMatch(this::hasRelapsed)) {
@@ -128,13 +128,14 @@ public final class FailureDetector {
         && !s.isOutdated(other.member(), theirs);
   }
 
-  /// This stops the moves of all sick voters, or two of them would be replaced in turns for ever.
+  /// This stops the moves of all degraded voters, or two of them would be replaced in turns for
+  /// ever.
   private boolean hasRelapsed(ObservedMember successor) {
     ClusterRecord.Replacement latest = s.clusterRecord().lastReplacement();
     StoreMemberRecord.Outage outage = successor.record().outage();
     Instant since = outage == null ? s.observed().now() : outage.since();
     return latest != null
-        && successor.isSick()
+        && successor.isDegraded()
         && successor.seesLeader()
         && latest.degradation() != null
         && successor.serial() >= latest.degradation().firstSerial()

@@ -36,7 +36,7 @@ public record ListedMember(MemberListEntry entry, @Nullable ObservedMember membe
         && up.learner() == entry.learner();
   }
 
-  public boolean sick() {
-    return member != null && member.isSick();
+  public boolean degraded() {
+    return member != null && member.isDegraded();
   }
 }

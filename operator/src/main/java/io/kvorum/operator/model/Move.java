@@ -21,22 +21,22 @@ public record Move(ListedMember voter, String why, Spread.Avoided avoided, boole
   private static final Duration RETRY_INTERVAL = Duration.ofHours(1);
 
   /// The move that is due. Failures go first. So do rolling restarts, except that they may be
-  /// waiting for a sick voter.
+  /// waiting for a degraded voter.
   static Optional<Move> of(Situation s) {
     if (s.desired().replicas() == 0
         || s.healthyVoters() < s.voters().size()
-        || !s.observed().refused().acceptsPod()) {
+        || !s.observed().rejected().acceptsPod()) {
       return Optional.empty();
     }
     List<ListedMember> own = s.ownVoters().stream().sorted(Comparator.comparing(s::leads)).toList();
     boolean mayTry = s.desired().failurePolicy().replaceAutomatically() && nextAttempt(s).isEmpty();
     if (awaitsRestart(s)) {
-      return mayTry ? ofSick(s, own) : Optional.empty();
+      return mayTry ? ofDegraded(s, own) : Optional.empty();
     }
     return ofVolume(s, own)
         .or(() ->
             mayTry
-                ? ofSick(s, own).or(() -> ofUnready(s, own)).or(() -> ofCrowded(s, own))
+                ? ofDegraded(s, own).or(() -> ofUnready(s, own)).or(() -> ofCrowded(s, own))
                 : Optional.empty());
   }
 
@@ -68,14 +68,14 @@ public record Move(ListedMember voter, String why, Spread.Avoided avoided, boole
 
   /// A move that has begun goes on. Degradation is relative, so it seems to end when the successor
   /// loads the others, or is as slow.
-  private static Optional<Move> ofSick(Situation s, List<ListedMember> own) {
+  private static Optional<Move> ofDegraded(Situation s, List<ListedMember> own) {
     return Stream.concat(
             own.stream()
                 .flatMap(listed ->
                     s.recordedDegradation(listed).stream()
                         .map(begun -> offItsNode(s, listed, begun.reason()))),
             own.stream()
-                .filter(listed -> listed.sick() && s.remediation(member(listed)).isDue())
+                .filter(listed -> listed.degraded() && s.remediation(member(listed)).isDue())
                 .map(listed -> offItsNode(s, listed, s.diagnose(listed).why())))
         .findFirst();
   }
@@ -97,7 +97,7 @@ public record Move(ListedMember voter, String why, Spread.Avoided avoided, boole
         .filter(listed ->
             unready.size() == 1
                 && own.size() > 1
-                && !listed.sick()
+                && !listed.degraded()
                 && s.catchUp(member(listed)).isEmpty()
                 && member(listed).has(PodState.Problem.UNREADY))
         .map(listed -> new Move(listed, "it does not become ready", Spread.Avoided.NOTHING, true));

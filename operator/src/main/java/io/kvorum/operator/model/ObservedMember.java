@@ -71,7 +71,7 @@ public record ObservedMember(
   }
 
   /// Whether it has turned unready because it serves much worse than its peers. It may still vote.
-  public boolean isSick() {
+  public boolean isDegraded() {
     return health instanceof MemberHealth.Up up && !up.degradation().isEmpty();
   }
 }

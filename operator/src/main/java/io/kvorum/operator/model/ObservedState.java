@@ -22,7 +22,7 @@ public record ObservedState(
     ReadResult<List<MemberListEntry>> membership,
     String clusterId,
     Leftovers leftovers,
-    Refused refused,
+    Rejected rejected,
     List<OperationRequest> requests,
     RecoveryState recovery,
     CertificateState certificates,
@@ -48,8 +48,8 @@ public record ObservedState(
 
   /// What Kubernetes recently rejected, with its messages: the desired Pod, and steps. Both are
   /// retried later.
-  public record Refused(@Nullable String pod, Map<Step, String> steps) {
-    public static final Refused NOTHING = new Refused(null, Map.of());
+  public record Rejected(@Nullable String pod, Map<Step, String> steps) {
+    public static final Rejected NOTHING = new Rejected(null, Map.of());
 
     public boolean acceptsPod() {
       return pod == null;

@@ -38,7 +38,7 @@ public record Remediation(Situation s, ObservedMember member, MemberDiagnosis di
                         ? Duration.ZERO
                         : policy.replaceAfter());
     // A member that still votes is replaced by a move, which is never urgent.
-    boolean moves = member.isSick() && member.seesLeader();
+    boolean moves = member.isDegraded() && member.seesLeader();
     if (moves) {
       due = Collections.max(List.of(due, Move.nextAttempt(s).orElse(due)));
     }

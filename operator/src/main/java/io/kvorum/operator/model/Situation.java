@@ -228,7 +228,7 @@ public final class Situation {
         && first != null
         && first.pod() instanceof PodState.Absent
         && DataSafety.hasData(first)
-        && observed.refused().steps().isEmpty()
+        && observed.rejected().steps().isEmpty()
         && operation().filter(o -> o.type() != ChangeType.REMOVE_MEMBER).isPresent()
         && operationIsYoungerThan(SECOND_LEARNER_LIMIT);
   }
@@ -303,7 +303,7 @@ public final class Situation {
   /// The target of a leadership transfer: the newest healthy follower.
   public Optional<ListedMember> successorOf(ListedMember leader) {
     return voters().stream()
-        .filter(listed -> listed.healthy() && !listed.equals(leader) && !listed.sick())
+        .filter(listed -> listed.healthy() && !listed.equals(leader) && !listed.degraded())
         .max(
             Comparator.comparingInt(Situation::serial)
                 .thenComparing(listed -> listed.entry().id()));
@@ -336,8 +336,8 @@ public final class Situation {
                     && pod.template().equals(own.template()));
   }
 
-  /// Whether a sick member is the only one with the current Pod template.
-  public boolean mayBeSickFromEdit(ObservedMember member) {
+  /// Whether a degraded member is the only one with the current Pod template.
+  public boolean mayBeDegradedFromEdit(ObservedMember member) {
     return member.pod() instanceof PodState.Present pod
         && !isOutdated(member, pod)
         && !hasProvenSettings(member);
@@ -429,7 +429,7 @@ public final class Situation {
 
   /// Whether the Pod is outdated and Kubernetes accepts the current template.
   public boolean needsNewPod(ObservedMember member, PodState.Present pod) {
-    return isOutdated(member, pod) && observed.refused().acceptsPod();
+    return isOutdated(member, pod) && observed.rejected().acceptsPod();
   }
 
   public Canary canary() {
@@ -439,7 +439,7 @@ public final class Situation {
   /// Why the step is blocked; empty if it is not.
   public Optional<String> objection(Step step) {
     return DataSafety.objection(this, step)
-        .or(() -> Optional.ofNullable(observed.refused().steps().get(step.identity())));
+        .or(() -> Optional.ofNullable(observed.rejected().steps().get(step.identity())));
   }
 
   public ClusterRecord clusterRecord() {
@@ -613,9 +613,9 @@ public final class Situation {
     return "StoreOperation " + request().orElseThrow().name();
   }
 
-  /// The step to take while Kubernetes refuses the desired Pod.
+  /// The step to take while Kubernetes rejects the desired Pod.
   public Step awaitAcceptedPod() {
-    return new Step.Wait(Objects.requireNonNull(observed.refused().pod()));
+    return new Step.Wait(Objects.requireNonNull(observed.rejected().pod()));
   }
 
   /// Whether volumes are all that is left of this very cluster.

@@ -76,8 +76,8 @@ public sealed interface Step {
     };
   }
 
-  /// What a refusal of this step is remembered by. A record has the time in it, so the next attempt
-  /// to save it is never equal. The same holds for the revision of a compaction.
+  /// What a rejection of this step is remembered by. A record has the time in it, so the next
+  /// attempt to save it is never equal. The same holds for the revision of a compaction.
   default Step identity() {
     return this instanceof UpdateClusterState
             || this instanceof UpdateMemberState

@@ -7,7 +7,7 @@ public sealed interface StepOutcome {
   record Applied() implements StepOutcome {}
 
   /// Kubernetes rejected the write, and would reject it again.
-  record Refused(String why) implements StepOutcome {}
+  record Rejected(String why) implements StepOutcome {}
 
   /// The object changed or disappeared after it was observed (404, 409).
   record Conflict(String why) implements StepOutcome {}

@@ -225,7 +225,7 @@ public final class MemberArguments {
     return has(pod, LISTEN_TO_ADMIN);
   }
 
-  /// Whether the Pod refuses clients until authentication has been enabled or disabled once.
+  /// Whether the Pod rejects clients until authentication has been enabled or disabled once.
   public static boolean awaitsAuth(Pod pod) {
     return has(pod, AWAIT_AUTH);
   }

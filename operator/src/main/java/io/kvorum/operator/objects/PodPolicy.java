@@ -61,7 +61,7 @@ public record PodPolicy(
   }
 
   /// The reason why these overrides are forbidden; empty if they are allowed or there are none.
-  public Optional<String> refusalOfOverrides(List<String> fields) {
+  public Optional<String> rejectionOfOverrides(List<String> fields) {
     return allowsOverrides || fields.isEmpty()
         ? Optional.empty()
         : Optional.of(
@@ -70,7 +70,7 @@ public record PodPolicy(
   }
 
   /// The reason why one of the Pod's images is forbidden; empty if all are allowed.
-  public Optional<String> refusalOfImages(PodSpec pod) {
+  public Optional<String> rejectionOfImages(PodSpec pod) {
     Stream<String> ofContainers =
         Stream.of(pod.getContainers(), pod.getInitContainers())
             .flatMap(List::stream)

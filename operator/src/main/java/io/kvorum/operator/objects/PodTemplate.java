@@ -108,20 +108,20 @@ public final class PodTemplate {
     PodPolicy policy = settings.policy();
     Stream<String> command =
         Stream.ofNullable(settings.spec().image().command()).map(_ -> "spec.image.command");
-    Optional<String> refusal =
-        policy.refusalOfOverrides(
+    Optional<String> rejection =
+        policy.rejectionOfOverrides(
             Stream.concat(command, PodPolicy.overrides(FIELD, settings.podTemplate())).toList());
-    if (refusal.isPresent()
+    if (rejection.isPresent()
         || (settings.podTemplate().spec() == null && policy.allowedImages().isEmpty())) {
-      return refusal;
+      return rejection;
     }
     PodPatch patched = settings.podPatch();
-    return Optional.ofNullable(patched.fault()).or(() -> policy.refusalOfImages(patched.spec()));
+    return Optional.ofNullable(patched.fault()).or(() -> policy.rejectionOfImages(patched.spec()));
   }
 
   /// A member must be able to apply the entries that the others admit. Unlike a [#fault], this does
   /// not keep a lost Pod from being created with its earlier settings.
-  public static Optional<String> refusalOfMemory(ClusterSettings settings, Collection<Pod> pods) {
+  public static Optional<String> rejectionOfMemory(ClusterSettings settings, Collection<Pod> pods) {
     if (settings.runsEtcd()) {
       return Optional.empty();
     }
@@ -133,13 +133,13 @@ public final class PodTemplate {
               .formatted(fitting));
     }
     return pods.stream()
-        .flatMap(pod -> refusalBeside(pod, wanted, fitting).stream())
+        .flatMap(pod -> rejectionBeside(pod, wanted, fitting).stream())
         .sorted()
         .findFirst();
   }
 
   /// During a rolling update, one request to a larger member could end all the smaller ones.
-  private static Optional<String> refusalBeside(Pod old, long wanted, long fitting) {
+  private static Optional<String> rejectionBeside(Pod old, long wanted, long fitting) {
     long flag = MemberArguments.maxRequestBytes(old);
     long fittingOld = fittingRequestBytes(old.getSpec());
     if (wanted > Math.max(flag, fittingOld)) {

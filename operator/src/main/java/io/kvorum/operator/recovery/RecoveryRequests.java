@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Admits or refuses StoreOperations of the types RecoverQuorum and Restore, and reports their
+/// Admits or rejects StoreOperations of the types RecoverQuorum and Restore, and reports their
 /// progress. [RecoveryRules] does the work.
 ///
 /// A recovery does not queue: the operations before it cannot finish without a quorum.
@@ -44,7 +44,7 @@ public final class RecoveryRequests {
         .filter(request ->
             recovery == null
                 ? !isOf(s.origin().lastRecovery(), request)
-                    && refusal(s, request).isEmpty()
+                    && rejection(s, request).isEmpty()
                     && delay(s, request).isEmpty()
                 : isOf(recovery, request))
         .findFirst();
@@ -83,9 +83,9 @@ public final class RecoveryRequests {
     if (last != null && isOf(last, request)) {
       return followGrowth(s, request, last);
     }
-    Optional<Finding> refusal = refusal(s, request);
-    if (refusal.isPresent()) {
-      return failed(request, refusal.get());
+    Optional<Finding> rejection = rejection(s, request);
+    if (rejection.isPresent()) {
+      return failed(request, rejection.get());
     }
     Optional<String> delay = recovery == null ? delay(s, request) : Optional.empty();
     if (delay.isPresent()) {
@@ -124,15 +124,15 @@ public final class RecoveryRequests {
   }
 
   /// Why the recovery must not begin.
-  private static Optional<Finding> refusal(Situation s, OperationRequest request) {
+  private static Optional<Finding> rejection(Situation s, OperationRequest request) {
     String id = s.clusterRecord().clusterId();
     if (!s.clusterRecord().bootstrapped()) {
-      return refuse(Reason.FORMING, "the cluster is not bootstrapped yet");
+      return reject(Reason.FORMING, "the cluster is not bootstrapped yet");
     }
 
     // Without a recorded ID, a restore waits, and a recovery's Job checks the survivor's data.
     if (id != null && !id.equals(request.confirmedClusterId())) {
-      return refuse(
+      return reject(
           Reason.CLUSTER_ID_MISMATCH,
           "%s is not the ID of this cluster; %s shows it"
               .formatted(
@@ -174,7 +174,7 @@ public final class RecoveryRequests {
       return false;
     }
     return switch (member.pod()) {
-      case PodState.Absent() -> s.observed().refused().equals(ObservedState.Refused.NOTHING);
+      case PodState.Absent() -> s.observed().rejected().equals(ObservedState.Rejected.NOTHING);
       case PodState.Present pod when pod.terminating() || pod.problem() != PodState.Problem.NONE ->
           false;
       case PodState.Present pod when pod.phase() == PodState.Phase.PENDING ->
@@ -194,18 +194,18 @@ public final class RecoveryRequests {
   static Optional<Finding> quorum(Situation s) {
     List<ObservedMember> members = s.observed().members();
     if (s.listKnown() || members.stream().anyMatch(ObservedMember::seesLeader)) {
-      return refuse(Reason.QUORUM_AVAILABLE, "the cluster has a leader, so it needs no recovery");
+      return reject(Reason.QUORUM_AVAILABLE, "the cluster has a leader, so it needs no recovery");
     }
     List<ObservedMember> alive = alive(s);
     if (shortfall(s).voters() > 0) {
       return Optional.empty();
     }
     return alive.stream().allMatch(ObservedMember::answers)
-        ? refuse(
+        ? reject(
             Reason.QUORUM_AVAILABLE,
             "a quorum responds (%s); if it elects no leader, check the network between the members"
                 .formatted(names(alive)))
-        : refuse(
+        : reject(
             Reason.MEMBERS_READY,
             ("Kubernetes reports a quorum as alive (%s), although the operator cannot reach all of"
                     + " it; the store may still be serving")
@@ -237,7 +237,7 @@ public final class RecoveryRequests {
             .toList());
   }
 
-  /// The refusal if enough nodes are back for the old members to form a quorum, which loses
+  /// The rejection if enough nodes are back for the old members to form a quorum, which loses
   /// nothing.
   static Optional<Finding> returnedNodes(Situation s, RecoveryRecord recovery) {
     List<String> back =
@@ -246,7 +246,7 @@ public final class RecoveryRequests {
             .toList();
     return back.size() < recovery.shortfall().voters()
         ? Optional.empty()
-        : refuse(
+        : reject(
             Reason.NODES_RETURNED,
             "enough nodes are ready again for a quorum of the old members: "
                 + String.join(", ", back));
@@ -256,7 +256,7 @@ public final class RecoveryRequests {
   static Optional<Finding> unusable(Situation s, String name) {
     ObservedMember survivor = s.member(name);
     if (survivor == null) {
-      return refuse(
+      return reject(
           Reason.MEMBER_NOT_FOUND,
           "the cluster has no member %s; its members are %s"
               .formatted(name, names(s.observed().members())));
@@ -264,7 +264,7 @@ public final class RecoveryRequests {
     // A claim that cannot be read now is left to the Job.
     boolean known = survivor.volume() instanceof ReadResult.Known<VolumeState>;
     return DataSafety.hasLostData(survivor) || (known && !DataSafety.hasData(survivor))
-        ? refuse(
+        ? reject(
             Reason.NO_VOLUME,
             "the volume of %s is gone, empty or being deleted; choose another survivor, or restore a backup"
                 .formatted(name))
@@ -278,7 +278,7 @@ public final class RecoveryRequests {
         .filter(DataSafety::losesVolumeWithPod)
         .findFirst()
         .flatMap(member ->
-            refuse(
+            reject(
                 Reason.VOLUME_DELETED,
                 ("PersistentVolumeClaim %s was deleted, and only its Pod keeps the data; delete"
                         + " that Pod first if you can do without it")
@@ -382,7 +382,7 @@ public final class RecoveryRequests {
     };
   }
 
-  private static Optional<Finding> refuse(Reason reason, String message) {
+  private static Optional<Finding> reject(Reason reason, String message) {
     return Optional.of(new Finding(reason, message));
   }
 

@@ -143,7 +143,7 @@ public final class RecoveryRules {
     Optional<String> rejection =
         s.objection(step)
             .or(() ->
-                Optional.ofNullable(s.observed().refused().pod())
+                Optional.ofNullable(s.observed().rejected().pod())
                     .filter(_ ->
                         recovery.data() != null && candidate.pod() instanceof PodState.Absent));
     if (recovery.inPlace() && rejection.isPresent()) {
@@ -433,7 +433,7 @@ public final class RecoveryRules {
   }
 
   private static Step createPod(Situation s, RecoveryRecord recovery) {
-    return s.observed().refused().acceptsPod()
+    return s.observed().rejected().acceptsPod()
         ? new Step.CreateFencedPod(
             new Step.CreatePod(
                 recovery.member(),

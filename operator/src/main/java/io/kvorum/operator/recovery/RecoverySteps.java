@@ -46,7 +46,7 @@ public final class RecoverySteps {
 
   public StepOutcome create(Step.CreateJob step, List<StoreUser> users) {
     return switch (new VolumeJobs(client, settings).fill(step, users)) {
-      case VolumeJobs.Draft.Impossible(String why) -> new StepOutcome.Refused(why);
+      case VolumeJobs.Draft.Impossible(String why) -> new StepOutcome.Rejected(why);
       case VolumeJobs.Draft.Ready(CtlJob job) -> {
         if (!withoutDefaultClaim.contains(step.member())) {
           job.maybeClaimWorkVolume(client);
@@ -82,7 +82,7 @@ public final class RecoverySteps {
 
   public StepOutcome createFenced(Step.CreatePod step) {
     return PodTemplate.fault(settings)
-        .<StepOutcome>map(StepOutcome.Refused::new)
+        .<StepOutcome>map(StepOutcome.Rejected::new)
         .orElseGet(() -> createFenced(ClusterObjects.pod(settings, step)));
   }
 

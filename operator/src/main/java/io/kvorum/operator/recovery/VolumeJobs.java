@@ -113,7 +113,7 @@ public final class VolumeJobs {
     }
     job.flag("fence", step.keepsFence() ? true : null);
     job.flag("if-missing", true);
-    return job.refusal().<Draft>map(Draft.Impossible::new).orElse(draft);
+    return job.rejection().<Draft>map(Draft.Impossible::new).orElse(draft);
   }
 
   /// The Job that reports what a member's volume holds, and cannot write to it.

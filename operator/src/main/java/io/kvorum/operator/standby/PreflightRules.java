@@ -308,7 +308,7 @@ final class PreflightRules {
     if (asked.serviceRef() != null || asked.statefulSetRef() != null) {
       settings
           .policy()
-          .refusalOfOverrides(List.of("serviceRef and statefulSetRef"))
+          .rejectionOfOverrides(List.of("serviceRef and statefulSetRef"))
           .or(() -> Optional.ofNullable(denial))
           .ifPresent(why -> rejections.add("The source's objects cannot be changed: " + why + "."));
     }

@@ -61,8 +61,8 @@ public final class StandbySteps {
     return switch (step) {
       case Step.CreateAgent(var members, var _) ->
           AgentPods.command(settings, members)
-              .refusal()
-              .<StepOutcome>map(StepOutcome.Refused::new)
+              .rejection()
+              .<StepOutcome>map(StepOutcome.Rejected::new)
               .orElseGet(() -> create(AgentPods.pod(settings, members, authorities)));
       case Step.DeleteAgent(var pod, var _) -> delete(Pod.class, pod);
       case Step.UpdateStandby update -> update(update, store);

@@ -119,7 +119,7 @@ public final class AdminClient implements AutoCloseable {
   private static final Set<ErrorType> NOT_ROOT =
       Set.of(ErrorType.NO_USER, ErrorType.PERMISSION_DENIED);
 
-  /// A password that is refused is tried again after this time, because each try costs a member
+  /// A password that is rejected is tried again after this time, because each try costs a member
   /// much.
   private static final long LOGIN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -157,7 +157,7 @@ public final class AdminClient implements AutoCloseable {
     this.revisions = revisions;
   }
 
-  /// Sets the passwords to try, in order, when a client port refuses a call.
+  /// Sets the passwords to try, in order, when a client port rejects a call.
   public void logInWith(Supplier<List<AuthenticateRequest>> passwords) {
     logins = passwords;
   }
@@ -172,7 +172,7 @@ public final class AdminClient implements AutoCloseable {
     return memory;
   }
 
-  /// The store's message, if it has refused the operator as not root since the last call of this.
+  /// The store's message, if it has rejected the operator as not root since the last call of this.
   public Optional<String> takeAccessDenied() {
     Optional<String> message = Optional.ofNullable(accessDenied);
     accessDenied = null;
@@ -548,9 +548,9 @@ public final class AdminClient implements AutoCloseable {
     return CallOptions.DEFAULT.withDeadlineAfter(millis, TimeUnit.MILLISECONDS);
   }
 
-  /// Gets a new token if a call was refused for lack of one. A learner logs nobody in, so the other
-  /// members are asked too. Their tokens are valid for all.
-  private synchronized boolean maybeLogIn(MemberEndpoint refusing, Status status) {
+  /// Gets a new token if a call was rejected for lack of one. A learner logs nobody in, so the
+  /// other members are asked too. Their tokens are valid for all.
+  private synchronized boolean maybeLogIn(MemberEndpoint rejecting, Status status) {
     ErrorType why = ErrorType.of(status);
     if (!(NOT_ROOT.contains(why) || why == ErrorType.STALE_TOKEN)
         || System.nanoTime() - nextLoginNanos < 0) {
@@ -559,16 +559,16 @@ public final class AdminClient implements AutoCloseable {
     login = Login.NONE;
     for (AuthenticateRequest account : logins.get()) {
       for (MemberEndpoint endpoint :
-          Stream.concat(Stream.of(refusing), List.copyOf(channels.keySet()).stream())
+          Stream.concat(Stream.of(rejecting), List.copyOf(channels.keySet()).stream())
               .distinct()
               .toList()) {
         try {
           var next = new Login(account.getName(), account.getPassword());
           login = next;
-          // Only the refusing member is known to be alive.
+          // Only the rejecting member is known to be alive.
           next.logIn(
               channel(endpoint),
-              within(endpoint.equals(refusing) ? PASSWORD_MILLIS : HAND_OVER_MILLIS));
+              within(endpoint.equals(rejecting) ? PASSWORD_MILLIS : HAND_OVER_MILLIS));
           // The user may have lost its role.
           var _ =
               unary(

@@ -7,7 +7,7 @@ import java.util.Map;
 
 /// A member's response to Status. IDs are hexadecimal. `leader` is empty if it has no leader, and
 /// `featureLevel` is 0 for upstream etcd. `throttlingMillicores` is its CPU limit while that slows
-/// it down, and otherwise 0. `degradation` is empty unless the member has found itself sick.
+/// it down, and otherwise 0. `degradation` is empty unless the member has found itself degraded.
 /// `snapshotPercents` has the progress of the members that fetch a snapshot from it, by their IDs.
 /// `stateId` differs after a restart or an installed snapshot, and is empty for upstream etcd.
 public record StatusReply(

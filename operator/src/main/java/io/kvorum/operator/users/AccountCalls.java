@@ -160,7 +160,7 @@ final class AccountCalls {
       if (e.type() != ErrorType.UNIMPLEMENTED) {
         throw e;
       }
-      return !refusal(member, "", "").equals(Optional.of(ErrorType.AUTH_NOT_ENABLED));
+      return !rejection(member, "", "").equals(Optional.of(ErrorType.AUTH_NOT_ENABLED));
     }
   }
 
@@ -172,14 +172,14 @@ final class AccountCalls {
     boolean accepts =
         wanted.equals(known)
             || new Password(password, JUST_SET).equals(known)
-            || (!password.isEmpty() && refusal(member, user.getName(), password).isEmpty());
+            || (!password.isEmpty() && rejection(member, user.getName(), password).isEmpty());
     if (accepts && !password.isEmpty()) {
       passwords.put(user.getName(), wanted);
     }
     return accepts;
   }
 
-  private Optional<ErrorType> refusal(MemberEndpoint member, String name, String password) {
+  private Optional<ErrorType> rejection(MemberEndpoint member, String name, String password) {
     try {
       var _ =
           stores.call(

@@ -353,13 +353,13 @@ final class BackupReconcilerTest {
   }
 
   @Test
-  void refusedJob_isReported_andTriedUntilTheDeadline() {
+  void rejectedJob_isReported_andTriedUntilTheDeadline() {
     world.cluster("");
     world.forbidden = "POST .*/jobs";
     StoreBackup backup = world.backup("once", BUCKET);
     world.reconcile();
     world.reconcile();
-    assertThat(world.warnings()).containsExactly("JobRejected: the Job is refused: no room");
+    assertThat(world.warnings()).containsExactly("JobRejected: the Job is rejected: no room");
 
     world.later = Duration.ofHours(3);
     world.reconcile();

@@ -59,7 +59,7 @@ final class CronScheduleTest {
         "1- * * * *",
         ", * * * *"
       })
-  void unusableExpression_isRefused(String expression) {
+  void unusableExpression_isRejected(String expression) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> new CronSchedule(expression, ZoneOffset.UTC, 0));
   }

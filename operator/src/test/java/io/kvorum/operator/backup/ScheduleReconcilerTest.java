@@ -156,12 +156,12 @@ final class ScheduleReconcilerTest {
   }
 
   @Test
-  void refusedStoreBackup_countsAsAFailure() {
+  void rejectedStoreBackup_countsAsAFailure() {
     world.forbidden = "POST .*/storebackups";
     StoreBackupSchedule schedule = world.schedule("nightly", BUCKET);
     world.reconcile();
     assertThat(world.ready(schedule))
-        .isEqualTo("BackupRejected: Kubernetes refuses the StoreBackup: no room");
+        .isEqualTo("BackupRejected: Kubernetes rejects the StoreBackup: no room");
 
     world.forbidden = "";
     world.later = Duration.ofMinutes(1);

@@ -389,19 +389,19 @@ final class CertificateStepsIT {
   }
 
   @Test
-  void certificateWithoutClientUse_isRefusedWhereItIsShownToServers(@TempDir Path folder)
+  void certificateWithoutClientUse_isRejectedWhereItIsShownToServers(@TempDir Path directory)
       throws Exception {
-    var files = new io.kvorum.testkit.Certificates(folder);
+    var files = new io.kvorum.testkit.Certificates(directory);
     files.issue("tls", "DNS:any");
     Files.writeString(
-        folder.resolve("ext"),
+        directory.resolve("ext"),
         "subjectAltName=DNS:" + HOSTS.getFirst() + "\nextendedKeyUsage=serverAuth\n");
     files.openssl(
         "x509 -req -in tls.csr -CA ca.crt -CAkey ca.key -CAcreateserial -extfile ext -out tls.crt"
             .split(" ", -1));
     Certificates content = EMPTY;
     for (String key : Certificates.KEYS) {
-      content = content.with(key, Files.readString(folder.resolve(key)));
+      content = content.with(key, Files.readString(directory.resolve(key)));
     }
     secret("own", content);
 

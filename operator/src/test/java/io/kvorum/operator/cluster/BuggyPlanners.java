@@ -120,17 +120,17 @@ final class BuggyPlanners {
         : step;
   }
 
-  static Step ofRefusals(DesiredState desired, ObservedState o) {
-    return withRefused(
-        desired, o, new ObservedState.Refused(o.refused().pod(), java.util.Map.of()));
+  static Step ofRejections(DesiredState desired, ObservedState o) {
+    return withRejected(
+        desired, o, new ObservedState.Rejected(o.rejected().pod(), java.util.Map.of()));
   }
 
   static Step ofTheNextPod(DesiredState desired, ObservedState o) {
-    return withRefused(desired, o, new ObservedState.Refused(null, o.refused().steps()));
+    return withRejected(desired, o, new ObservedState.Rejected(null, o.rejected().steps()));
   }
 
-  private static Step withRefused(
-      DesiredState desired, ObservedState o, ObservedState.Refused refused) {
+  private static Step withRejected(
+      DesiredState desired, ObservedState o, ObservedState.Rejected rejected) {
     return PlannerSimulationTest.sound(
         desired,
         new ObservedState(
@@ -141,7 +141,7 @@ final class BuggyPlanners {
             o.membership(),
             o.clusterId(),
             o.leftovers(),
-            refused,
+            rejected,
             o.requests(),
             o.recovery(),
             o.certificates(),
@@ -220,7 +220,7 @@ final class BuggyPlanners {
             o.clusterId(),
             new ObservedState.Leftovers(
                 left.pods(), left.volumes(), left.highestSerial(), ObservedState.Earlier.NONE),
-            o.refused(),
+            o.rejected(),
             o.requests(),
             o.recovery(),
             o.certificates(),
@@ -318,7 +318,7 @@ final class BuggyPlanners {
             o.membership(),
             o.clusterId(),
             o.leftovers(),
-            o.refused(),
+            o.rejected(),
             o.requests(),
             o.recovery(),
             o.certificates(),
@@ -445,7 +445,7 @@ final class BuggyPlanners {
             o.membership(),
             o.clusterId(),
             o.leftovers(),
-            o.refused(),
+            o.rejected(),
             o.requests(),
             o.recovery(),
             new CertificateState(hasty, null, c.usable(), "", Map.of()),
@@ -469,7 +469,7 @@ final class BuggyPlanners {
         o.membership(),
         o.clusterId(),
         o.leftovers(),
-        o.refused(),
+        o.rejected(),
         o.requests(),
         o.recovery(),
         o.certificates(),

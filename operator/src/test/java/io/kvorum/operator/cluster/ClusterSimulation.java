@@ -73,11 +73,11 @@ public final class ClusterSimulation {
   /// one scheme, and talk as long as one of two reaches the other.
   private final boolean upstream;
 
-  final RejectedSteps refusals = new RejectedSteps();
+  final RejectedSteps rejections = new RejectedSteps();
   private final Map<String, Instant> silentSince = new HashMap<>();
 
-  /// Since when each voter has been sick, or silent after that. It is all one outage.
-  private final Map<String, Instant> sickSince = new HashMap<>();
+  /// Since when each voter has been degraded, or silent after that. It is all one outage.
+  private final Map<String, Instant> degradedSince = new HashMap<>();
 
   /// Who answered again at the last look, and since when they had been silent.
   private final Map<String, Instant> recovered = new HashMap<>();
@@ -576,7 +576,7 @@ public final class ClusterSimulation {
   }
 
   private boolean isReady(String name, Pod pod) {
-    return pod.running && store.leader() != null && !isCutOff(name) && !isSick(name);
+    return pod.running && store.leader() != null && !isCutOff(name) && !isDegraded(name);
   }
 
   private boolean isSlow(String name) {
@@ -584,8 +584,9 @@ public final class ClusterSimulation {
     return volume != null && volume.slow;
   }
 
-  /// A member finds itself sick only beside a healthy majority, and after it has caught up once.
-  private boolean isSick(String name) {
+  /// A member finds itself degraded only beside a healthy majority, and after it has caught up
+  /// once.
+  private boolean isDegraded(String name) {
     return (isSlow(name) || (hasWitness && isCutOff(name)))
         && runsAsVoter(name, Duration.ZERO)
         && !(isCutOff(name) && Objects.requireNonNull(kubernetes.pods.get(name)).startedCutOff)
@@ -621,7 +622,7 @@ public final class ClusterSimulation {
 
   public ObservedState observe() {
     followSilence();
-    if (!kubernetes.refused.contains(desired.templates().http())) {
+    if (!kubernetes.rejected.contains(desired.templates().http())) {
       accepted = desired;
     }
     var members = new ArrayList<ObservedMember>();
@@ -655,9 +656,9 @@ public final class ClusterSimulation {
             list,
             clusterId(),
             leftovers(),
-            new ObservedState.Refused(
-                kubernetes.refused.contains(desired.templates().http()) ? "invalid label" : null,
-                refusals.at(now.plus(skew))),
+            new ObservedState.Rejected(
+                kubernetes.rejected.contains(desired.templates().http()) ? "invalid label" : null,
+                rejections.at(now.plus(skew))),
             unfinishedRequests(),
             recoveries.observe(kubernetes.clusterRecord),
             certificates.observe(),
@@ -680,7 +681,7 @@ public final class ClusterSimulation {
             && kubernetes.volumes.values().stream().noneMatch(volume -> volume.terminating);
     if (now.isAfter(lastPoll.plus(StoreMemberRecord.Outage.LONGEST_PAUSE))) {
       silentSince.clear();
-      sickSince.clear();
+      degradedSince.clear();
     }
     if (hibernates) {
       silentSince.keySet().removeIf(id -> !kubernetes.pods.containsKey(nameOf(id)));
@@ -688,10 +689,10 @@ public final class ClusterSimulation {
     lastPoll = now;
     List<String> running = runningVoters(Duration.ZERO);
     for (String id : running) {
-      if (isSick(nameOf(id))) {
-        sickSince.putIfAbsent(id, silentSince.getOrDefault(id, now));
+      if (isDegraded(nameOf(id))) {
+        degradedSince.putIfAbsent(id, silentSince.getOrDefault(id, now));
       } else {
-        sickSince.remove(id);
+        degradedSince.remove(id);
       }
     }
     recovered.clear();
@@ -735,7 +736,7 @@ public final class ClusterSimulation {
       return;
     }
     Instant silent = silentSince.get(remove.id());
-    Instant since = silent == null ? now : sickSince.getOrDefault(remove.id(), silent);
+    Instant since = silent == null ? now : degradedSince.getOrDefault(remove.id(), silent);
     assertThat(Duration.between(since, now))
         .as("how long %s was waited for", remove)
         .isGreaterThanOrEqualTo(desired.failurePolicy().replaceAfter());
@@ -777,7 +778,7 @@ public final class ClusterSimulation {
           && !kubernetes.pods.containsKey(name)
           && !losesItsVolume(name)
           && store.byId(identity(name)).isPresent()) {
-        assertThat(observed.refused().steps().keySet())
+        assertThat(observed.rejected().steps().keySet())
             .as("a repair is delayed: %s has no Pod at %s", name, step)
             .anyMatch(rejected -> rejected instanceof Step.CreatePod);
       }
@@ -966,7 +967,7 @@ public final class ClusterSimulation {
         List.copyOf(store.alarms),
         store.isCorrupt() ? unfinishedHash.orElse("hash " + volume.wrongKeys) : "",
         clusterId(),
-        isSick(name) ? "evidence" : "");
+        isDegraded(name) ? "evidence" : "");
   }
 
   // ---- what is done
@@ -983,9 +984,9 @@ public final class ClusterSimulation {
         throw new FakeKubernetes.Forbidden("a policy forbids it");
       }
       write(step, stateVersion);
-    } catch (FakeKubernetes.Forbidden refusal) {
-      refusals.add(step, String.valueOf(refusal.getMessage()), now.plus(skew));
-      throw refusal;
+    } catch (FakeKubernetes.Forbidden rejection) {
+      rejections.add(step, String.valueOf(rejection.getMessage()), now.plus(skew));
+      throw rejection;
     }
     store.elect(runningVoters(Duration.ZERO));
     check(step, quorumBefore);
@@ -998,7 +999,7 @@ public final class ClusterSimulation {
 
   private void write(Step step, long stateVersion) {
     if (step.mustBeFresh() && stateVersion != kubernetes.stateVersion) {
-      throw new FakeStore.Refused("the StoreState changed in the meantime");
+      throw new FakeStore.Rejected("the StoreState changed in the meantime");
     }
     switch (step) {
       case Step.ApplyPeerService _ -> kubernetes.peerService = true;
@@ -1099,11 +1100,11 @@ public final class ClusterSimulation {
 
   /// As `perform`, by the operator that leads: it is patient with members that are down.
   void performInTime(Step step, long stateVersion) {
-    boolean refused = step.mustBeFresh() && stateVersion != kubernetes.stateVersion;
-    if (!refused) {
+    boolean rejected = step.mustBeFresh() && stateVersion != kubernetes.stateVersion;
+    if (!rejected) {
       recoveries.check(step);
     }
-    if (step instanceof Step.RemoveMember remove && !refused) {
+    if (step instanceof Step.RemoveMember remove && !rejected) {
       checkTimeout(remove);
     }
     if (step instanceof Step.UpdateClusterState(ClusterRecord next, var _)
@@ -1131,7 +1132,7 @@ public final class ClusterSimulation {
 
   private void save(ClusterRecord clusterRecord, long version) {
     if (version != kubernetes.stateVersion) {
-      throw new FakeStore.Refused("409 Conflict");
+      throw new FakeStore.Rejected("409 Conflict");
     }
     assertThat(clusterRecord.bootstrapped() || !kubernetes.clusterRecord.bootstrapped())
         .as("bootstrapped stays true")
@@ -1148,7 +1149,7 @@ public final class ClusterSimulation {
   private void save(Step.UpdateMemberState save) {
     Recorded old = kubernetes.records.get(save.member());
     if (old == null || old.record() != save.before()) {
-      throw new FakeStore.Refused("409 Conflict");
+      throw new FakeStore.Rejected("409 Conflict");
     }
     Volume volume = kubernetes.volumes.get(save.member());
     if (volume != null && !save.record().peerUrl().equals(save.before().peerUrl())) {
@@ -1163,7 +1164,7 @@ public final class ClusterSimulation {
     OperationRequest there = kubernetes.requests.get(save.request().name());
     OperationRequest.Progress next = save.progress();
     if (there == null || !there.progress().equals(save.request().progress())) {
-      throw new FakeStore.Refused("409 Conflict");
+      throw new FakeStore.Rejected("409 Conflict");
     }
     assertThat(next.phase()).as("%s", save).isGreaterThanOrEqualTo(there.progress().phase());
     kubernetes.requests.put(there.name(), there.at(next, now.plus(skew)));
@@ -1199,7 +1200,7 @@ public final class ClusterSimulation {
 
   private void create(Step.CreatePod create, Map<String, Pod> pods) {
     DesiredState spec =
-        kubernetes.refused.contains(desired.templates().http()) ? accepted : desired;
+        kubernetes.rejected.contains(desired.templates().http()) ? accepted : desired;
     podSpecs.put(spec.podSettings(), spec);
     if (lastObserved != null
         && new Situation(desired, lastObserved).canary().isAwaitedBy(create.member())) {
@@ -1242,13 +1243,13 @@ public final class ClusterSimulation {
     }
     Volume volume = kubernetes.volumes.get(name);
     if (!delete.withVolume() && volume != null && volume.terminating) {
-      throw new FakeStore.Refused("its volume claim is being deleted by now");
+      throw new FakeStore.Rejected("its volume claim is being deleted by now");
     }
     boolean hadQuorum = hasQuorum();
     boolean voted = runningVoters(Duration.ZERO).contains(identity(name));
     if (voted && desired.replicas() > 0) {
-      assertThat(kubernetes.refused)
-          .as("templates refused when the Pod of %s makes room for one", name)
+      assertThat(kubernetes.rejected)
+          .as("templates rejected when the Pod of %s makes room for one", name)
           .doesNotContain(desired.templates().of(pod.scheme));
     }
     pod.terminating = true;
@@ -1296,7 +1297,7 @@ public final class ClusterSimulation {
 
   private void addLearner(String name, String url) {
     if (!kubernetes.records.containsKey(name)) {
-      throw new FakeStore.Refused("its record is gone");
+      throw new FakeStore.Rejected("its record is gone");
     }
     desired
         .naming()
@@ -1317,7 +1318,7 @@ public final class ClusterSimulation {
 
   private void moveLeader(String to) {
     if (!runningVoters(Duration.ZERO).contains(to)) {
-      throw new FakeStore.Refused("etcdserver: bad leader transferee");
+      throw new FakeStore.Rejected("etcdserver: bad leader transferee");
     }
     store.moveLeader(to);
   }
@@ -1327,12 +1328,12 @@ public final class ClusterSimulation {
     Pod pod = Objects.requireNonNull(kubernetes.pods.get(name));
     long othersReady =
         kubernetes.pods.entrySet().stream()
-            .filter(named -> !isSick(named.getKey()))
+            .filter(named -> !isDegraded(named.getKey()))
             .map(Map.Entry::getValue)
             .filter(
                 other -> !other.equals(pod) && other.role == PodState.Role.VOTER && other.running)
             .count();
-    if (pod.running && !isSick(name) && othersReady < kubernetes.budget.orElse(0)) {
+    if (pod.running && !isDegraded(name) && othersReady < kubernetes.budget.orElse(0)) {
       return false;
     }
     pod.terminating = true;
@@ -1379,12 +1380,12 @@ public final class ClusterSimulation {
     return List.copyOf(kubernetes.records.keySet());
   }
 
-  /// Performs a step that was decided just now. Returns false if the store refuses it.
+  /// Performs a step that was decided just now. Returns false if the store rejects it.
   public boolean perform(Step step) {
     try {
       perform(step, kubernetes.stateVersion);
       return true;
-    } catch (FakeStore.Refused _) {
+    } catch (FakeStore.Rejected _) {
       return false;
     }
   }

@@ -201,7 +201,7 @@ final class FakeCertificates {
   /// The Secrets share the StoreState's version, which stands for their optimistic locking.
   void update(Step.CertificateChange change, long version) {
     if (version != kubernetes.stateVersion) {
-      throw new FakeStore.Refused("409 Conflict");
+      throw new FakeStore.Rejected("409 Conflict");
     }
     kubernetes.stateVersion++;
     switch (change) {

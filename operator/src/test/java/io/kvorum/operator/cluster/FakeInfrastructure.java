@@ -98,7 +98,7 @@ final class FakeInfrastructure {
 
   static boolean starts(CtlJob job) {
     Pod pod = job.pod();
-    return job.refusal().isEmpty()
+    return job.rejection().isEmpty()
         && admits(pod)
         && problem(pod.getSpec()) == PodState.Problem.NONE;
   }

@@ -154,7 +154,7 @@ final class FakeKubernetes {
     }
   }
 
-  /// Why the API refused a write: it judges objects, and would say the same again.
+  /// Why the API rejected a write: it judges objects, and would say the same again.
   static final class Forbidden extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -195,7 +195,7 @@ final class FakeKubernetes {
   /// Templates whose Pods no node takes, and those the API does not.
   final Set<String> unplaceable = new HashSet<>();
 
-  final Set<String> refused = new HashSet<>();
+  final Set<String> rejected = new HashSet<>();
 
   /// Names of volume claims that other people have.
   final Set<String> foreign = new HashSet<>();

@@ -336,15 +336,15 @@ final class FakeRecovery {
             kubernetes.volumes.put(name, Objects.requireNonNull(fencedVolumes.remove(name))));
   }
 
-  /// Refuses as the executor does. A fenced Pod of that name gets its label back.
+  /// Rejects as the executor does. A fenced Pod of that name gets its label back.
   void beforeCreatePod(String name, long version) {
     if (version < originVersion) {
-      throw new FakeStore.Refused("a restore or recovery has moved on in the meantime");
+      throw new FakeStore.Rejected("a restore or recovery has moved on in the meantime");
     }
     Pod fenced = fencedPods.remove(name);
     if (fenced != null) {
       kubernetes.pods.put(name, fenced);
-      throw new FakeStore.Refused("409 Conflict");
+      throw new FakeStore.Rejected("409 Conflict");
     }
   }
 

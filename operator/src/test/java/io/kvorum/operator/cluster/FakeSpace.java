@@ -43,7 +43,7 @@ final class FakeSpace {
   boolean clientWrites;
   long diskBytes = 4 * QUOTA_BYTES;
   long liveBytes;
-  long refusedWrites;
+  long rejectedWrites;
 
   /// The ID of the member whose disk another program has filled.
   String fullDisk = "";
@@ -86,7 +86,7 @@ final class FakeSpace {
       }
     }
     revision += written;
-    refusedWrites += wanted - written;
+    rejectedWrites += wanted - written;
     revisions.put(world.now, revision);
     running.forEach(id -> files.put(id, file(id)));
   }
@@ -123,7 +123,7 @@ final class FakeSpace {
   /// The member serves nothing for a while.
   void defragment(Step.Defragment step) {
     if (world.silentVoters() > 0 || !world.runs(world.nameOf(step.id()))) {
-      throw new FakeStore.Refused("a voter does not serve a read");
+      throw new FakeStore.Rejected("a voter does not serve a read");
     }
     Pod pod = pod(step.id());
     pod.running = false;

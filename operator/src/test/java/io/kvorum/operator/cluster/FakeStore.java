@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
 /// It is whatever the processes make of it: `World` says which of them run.
 final class FakeStore {
 
-  /// Why the store refused a call.
-  static final class Refused extends RuntimeException {
+  /// Why the store rejected a call.
+  static final class Rejected extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    Refused(String message) {
+    Rejected(String message) {
       super(message);
     }
   }
@@ -125,15 +125,15 @@ final class FakeStore {
   void addLearner(String url, List<String> connectedVoters, boolean oldRule, int maxLearners) {
     requireLeader();
     if (byUrl(url).isPresent()) {
-      throw new Refused("etcdserver: Peer URLs already exists");
+      throw new Rejected("etcdserver: Peer URLs already exists");
     }
     if (list.values().stream().filter(Entry::learner).count() >= maxLearners) {
-      throw new Refused("etcdserver: too many learner members in cluster");
+      throw new Rejected("etcdserver: too many learner members in cluster");
     }
     int n = voters().size();
     int needed = oldRule ? n : n == 1 ? 0 : Situation.quorum(n + 1);
     if (connectedVoters.size() < needed) {
-      throw new Refused("etcdserver: unhealthy cluster");
+      throw new Rejected("etcdserver: unhealthy cluster");
     }
     ids++;
     list.put(ids, new Entry("id" + ids, url, true, false));
@@ -141,12 +141,12 @@ final class FakeStore {
 
   void promote(String id, boolean caughtUp) {
     requireLeader();
-    Entry entry = byId(id).orElseThrow(() -> new Refused("etcdserver: member not found"));
+    Entry entry = byId(id).orElseThrow(() -> new Rejected("etcdserver: member not found"));
     if (!entry.learner()) {
-      throw new Refused("etcdserver: can only promote a learner member");
+      throw new Rejected("etcdserver: can only promote a learner member");
     }
     if (!caughtUp) {
-      throw new Refused("etcdserver: can only promote a learner member which is in sync");
+      throw new Rejected("etcdserver: can only promote a learner member which is in sync");
     }
     list.replaceAll(
         (_, e) -> e.id().equals(id) ? new Entry(e.id(), e.url(), false, e.started()) : e);
@@ -154,11 +154,11 @@ final class FakeStore {
 
   void remove(String id, List<String> runningVoters) {
     requireLeader();
-    Entry entry = byId(id).orElseThrow(() -> new Refused("etcdserver: member not found"));
+    Entry entry = byId(id).orElseThrow(() -> new Rejected("etcdserver: member not found"));
     int n = voters().size();
     boolean active = runningVoters.contains(id);
     if (!entry.learner() && active && runningVoters.size() - 1 < 1 + (n - 1) / 2) {
-      throw new Refused("etcdserver: re-configuration failed due to not enough started members");
+      throw new Rejected("etcdserver: re-configuration failed due to not enough started members");
     }
     list.values().removeIf(e -> e.id().equals(id));
     removed.add(id);
@@ -169,7 +169,7 @@ final class FakeStore {
 
   void update(String id, String url) {
     requireLeader();
-    Entry entry = byId(id).orElseThrow(() -> new Refused("etcdserver: member not found"));
+    Entry entry = byId(id).orElseThrow(() -> new Rejected("etcdserver: member not found"));
     if (entry.learner()) {
       throw new AssertionError("MemberUpdate of a learner, which early servers promote by it");
     }
@@ -192,7 +192,7 @@ final class FakeStore {
 
   private void requireLeader() {
     if (leader == null) {
-      throw new Refused("etcdserver: no leader");
+      throw new Rejected("etcdserver: no leader");
     }
   }
 }

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// is also a restart of the operator.
 final class FaultHistory {
   private static final int MOST_STEPS = 2_000;
-  private static final List<String> TEMPLATES = List.of("t1", "newer", "unplaceable", "refused");
+  private static final List<String> TEMPLATES = List.of("t1", "newer", "unplaceable", "rejected");
 
   private enum Event {
     SLOW,
@@ -68,7 +68,7 @@ final class FaultHistory {
     kubernetes = world.kubernetes;
     kubernetes.nodes = 12;
     kubernetes.unplaceable.add("unplaceable");
-    kubernetes.refused.add("refused");
+    kubernetes.rejected.add("rejected");
     kubernetes.volumesMove = random.nextBoolean();
     world.hasWitness = random.nextBoolean();
     edit("t1");
@@ -209,7 +209,7 @@ final class FaultHistory {
           "sound data loses its majority");
       require(
           !servedWell || voters(this::isFit) >= quorum() || !isSound(member),
-          "the quorum is left to a sick voter");
+          "the quorum is left to a degraded voter");
       require(
           serving.contains(member) || mayBeGivenUp(member),
           "a voter that is away is not waited for");

@@ -41,9 +41,9 @@ import org.jspecify.annotations.Nullable;
 /// A world in which replies are lost, operators stop before and after their effects, caches are
 /// old, a second operator acts on what it saw a while ago, and an owner and the hardware do what
 /// they like, short of destroying the data of a quorum: volume claims are deleted under running
-/// Pods, edits are refused by the API or fit no node, the operator is away for an hour or its clock
-/// jumps. Then all that ends, edits are undone, and the world has to become what is desired. At
-/// last one thing happens to the cluster at rest, and must end as the documentation says.
+/// Pods, edits are rejected by the API or fit no node, the operator is away for an hour or its
+/// clock jumps. Then all that ends, edits are undone, and the world has to become what is desired.
+/// At last one thing happens to the cluster at rest, and must end as the documentation says.
 final class FaultScenario {
 
   private static final int TURBULENT_PASSES = 150;
@@ -207,7 +207,7 @@ final class FaultScenario {
     }
     world.decide(StorageSpec.ExistingVolumes.ADOPT);
     world.kubernetes.unplaceable.clear();
-    world.kubernetes.refused.clear();
+    world.kubernetes.rejected.clear();
     world.kubernetes.mostPods = Integer.MAX_VALUE;
     world.grow(Math.min(world.desired.volumeBytes(), 2 * FakeKubernetes.VOLUME_BYTES));
   }
@@ -278,8 +278,8 @@ final class FaultScenario {
     DesiredState before = world.desired;
     var members = List.copyOf(world.store.entries());
     switch (random.nextInt(3)) {
-      case 0 -> refuseTemplate(world.kubernetes.unplaceable);
-      case 1 -> refuseTemplate(world.kubernetes.refused);
+      case 0 -> rejectTemplate(world.kubernetes.unplaceable);
+      case 1 -> rejectTemplate(world.kubernetes.rejected);
       default -> growInVain();
     }
     runFor(Duration.ofSeconds(random.nextInt(900)));
@@ -289,9 +289,9 @@ final class FaultScenario {
     status.requireHealthy();
   }
 
-  private void refuseTemplate(Set<String> refused) {
+  private void rejectTemplate(Set<String> rejected) {
     newTemplate(world.desired.peerScheme());
-    refused.addAll(List.of(world.desired.templates().http(), world.desired.templates().https()));
+    rejected.addAll(List.of(world.desired.templates().http(), world.desired.templates().https()));
   }
 
   void runFor(Duration time) {
@@ -369,11 +369,11 @@ final class FaultScenario {
       judge(observed, step);
       discardDamaged();
       last = step;
-      boolean refused = !perform(step, world.kubernetes.stateVersion);
+      boolean rejected = !perform(step, world.kubernetes.stateVersion);
       if (settled.test(step)) {
         return;
       }
-      boolean waits = refused || step instanceof Step.Wait || step instanceof Step.Done;
+      boolean waits = rejected || step instanceof Step.Wait || step instanceof Step.Done;
       Duration pause = hurries && step instanceof Step.Done ? LONG_STEP : idle;
       world.tick(waits ? pause : Duration.ofMillis(100));
     }
@@ -471,7 +471,7 @@ final class FaultScenario {
             all ? new ReadResult.Unknown<>("no Pod is known") : o.membership(),
             o.clusterId(),
             all ? ObservedState.Leftovers.NONE : o.leftovers(),
-            o.refused(),
+            o.rejected(),
             List.of(),
             o.recovery(),
             o.certificates(),
@@ -520,7 +520,7 @@ final class FaultScenario {
             fresh.membership(),
             fresh.clusterId(),
             o.leftovers(),
-            fresh.refused(),
+            fresh.rejected(),
             o.requests(),
             world.recoveries.observe(o.clusterRecord()),
             o.certificates(),
@@ -544,7 +544,7 @@ final class FaultScenario {
         new ReadResult.Unknown<>("the call timed out"),
         o.clusterId(),
         o.leftovers(),
-        o.refused(),
+        o.rejected(),
         o.requests(),
         o.recovery(),
         o.certificates(),
@@ -552,15 +552,15 @@ final class FaultScenario {
         o.standby());
   }
 
-  /// False if the store refused the step, which is tried again after a while. What Kubernetes
-  /// refuses gives way to another step at once.
+  /// False if the store rejected the step, which is tried again after a while. What Kubernetes
+  /// rejects gives way to another step at once.
   private boolean perform(Step step, long version) {
     try {
       world.performInTime(step, version);
       return true;
     } catch (FakeKubernetes.Forbidden _) {
       return true;
-    } catch (FakeStore.Refused _) {
+    } catch (FakeStore.Rejected _) {
       return false;
     }
   }
@@ -568,7 +568,7 @@ final class FaultScenario {
   private void performLate(Decided decided) {
     try {
       world.perform(decided.step(), decided.version());
-    } catch (FakeStore.Refused | FakeKubernetes.Forbidden _) {
+    } catch (FakeStore.Rejected | FakeKubernetes.Forbidden _) {
       // The late operator finds the same walls as the one in time.
     }
   }
@@ -585,8 +585,8 @@ final class FaultScenario {
       case 8 -> world.kubernetes.pods.values().forEach(p -> world.stop(p, 137));
       case 9 -> deleteClaims(pickName());
       case 10 -> deleteClaims("");
-      case 11 -> refuse(world.kubernetes.unplaceable);
-      case 12 -> refuse(world.kubernetes.refused);
+      case 11 -> reject(world.kubernetes.unplaceable);
+      case 12 -> reject(world.kubernetes.rejected);
       case 13 -> growInVain();
       case 14 -> takeNextName();
       case 15 -> world.tick(Duration.ofHours(1));
@@ -638,12 +638,12 @@ final class FaultScenario {
   }
 
   /// A new template whose Pods are not taken; or all is undone.
-  private void refuse(Set<String> refused) {
-    if (refused.isEmpty()) {
+  private void reject(Set<String> rejected) {
+    if (rejected.isEmpty()) {
       renew();
-      refuseTemplate(refused);
+      rejectTemplate(rejected);
     } else {
-      refused.clear();
+      rejected.clear();
     }
   }
 

@@ -277,10 +277,10 @@ final class LostPodSimulationTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void voterThatIsAwayAtTheEndOfAMove_doesNotLeaveTheQuorumToTheSickOne(boolean isDrained) {
+  void voterThatIsAwayAtTheEndOfAMove_doesNotLeaveTheQuorumToTheDegradedOne(boolean isDrained) {
     var run = new Run(Clients.TLS, true);
     run.promoteSuccessorOfSlow("demo-3");
-    FakeKubernetes.Volume sick = run.volume("demo-3");
+    FakeKubernetes.Volume degraded = run.volume("demo-3");
     if (isDrained) {
       run.drain("demo-2");
     } else {
@@ -288,14 +288,14 @@ final class LostPodSimulationTest {
       run.lose("demo-2");
     }
     run.pass(Duration.ofMinutes(15));
-    sick.cutOff = true;
+    degraded.cutOff = true;
     run.pass(Duration.ofMinutes(15));
 
     assertThat(run.sim.world.hasQuorum()).isTrue();
   }
 
   @Test
-  void sickVoterThatDiesAtTheEndOfAMove_leavesBeforeADrainedOne() {
+  void degradedVoterThatDiesAtTheEndOfAMove_leavesBeforeADrainedOne() {
     var run = new Run(Clients.TLS, true);
     run.kubernetes.nodes = 10;
     run.scale(5);

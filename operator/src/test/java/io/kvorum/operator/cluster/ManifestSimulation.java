@@ -160,7 +160,7 @@ final class ManifestSimulation {
   void apply(JsonNode spec) {
 
     certificates = null;
-    world.refusals.clear();
+    world.rejections.clear();
     follow(settings(spec));
   }
 
@@ -310,7 +310,7 @@ final class ManifestSimulation {
     if (!pods.equals(checkedPods)) {
       checkedPods = pods;
       podRejection =
-          PodTemplate.fault(settings).or(() -> dryRun.refusal(settings, pods, Instant.EPOCH));
+          PodTemplate.fault(settings).or(() -> dryRun.rejection(settings, pods, Instant.EPOCH));
     }
     Optional<String> rejection =
         certificates.usable() ? podRejection : Optional.of("no certificates");
@@ -322,9 +322,9 @@ final class ManifestSimulation {
         o.membership(),
         o.clusterId(),
         o.leftovers(),
-        new ObservedState.Refused(
-            SpaceRules.quotaRefusal(world.desired, o.members()).or(() -> rejection).orElse(null),
-            o.refused().steps()),
+        new ObservedState.Rejected(
+            SpaceRules.quotaRejection(world.desired, o.members()).or(() -> rejection).orElse(null),
+            o.rejected().steps()),
         o.requests(),
         o.recovery(),
         certificates,
@@ -377,8 +377,8 @@ final class ManifestSimulation {
     try {
       write(step, observed);
     } catch (KubernetesClientException | FakeKubernetes.Forbidden e) {
-      world.refusals.add(step, String.valueOf(e.getMessage()), world.now);
-    } catch (FakeStore.Refused _) {
+      world.rejections.add(step, String.valueOf(e.getMessage()), world.now);
+    } catch (FakeStore.Rejected _) {
       return false;
     }
     return true;
@@ -412,7 +412,7 @@ final class ManifestSimulation {
   private void update(Step.UpdateCertificates step) {
     certificates = null;
     if (certificateObserver.steps(settings).perform(step)
-        instanceof StepOutcome.Refused(String why)) {
+        instanceof StepOutcome.Rejected(String why)) {
       throw new FakeKubernetes.Forbidden(why);
     }
     for (GenericKubernetesResource request : api.list(GenericKubernetesResource.class)) {

@@ -121,11 +121,11 @@ final class PlanScript {
         + Stall.of(desired(), observed())
             .map(stall -> "\nStalled %s — %s".formatted(stall.reason().text(), stall.why()))
             .orElse("")
-        + SpaceRules.quotaRefusal(desired(), members)
+        + SpaceRules.quotaRejection(desired(), members)
             .map("\nStalled QuotaTooSmall — "::concat)
             .orElse("")
-        + SuspensionRules.refusal(desired(), observed())
-            .map("\nSuspensionRefused — "::concat)
+        + SuspensionRules.rejection(desired(), observed())
+            .map("\nSuspensionRejected — "::concat)
             .orElse("");
   }
 
@@ -229,10 +229,10 @@ final class PlanScript {
         unknown.isEmpty() ? new ReadResult.Known<>(listed) : new ReadResult.Unknown<>(unknown),
         "c1",
         leftovers(),
-        new ObservedState.Refused(
-            Optional.ofNullable(cluster.get("podRefused"))
+        new ObservedState.Rejected(
+            Optional.ofNullable(cluster.get("podRejected"))
                 .map(why -> why.replace('_', ' '))
-                .or(() -> SpaceRules.quotaRefusal(desired(), members))
+                .or(() -> SpaceRules.quotaRejection(desired(), members))
                 .orElse(null),
             Map.of()),
         requests,
@@ -249,7 +249,7 @@ final class PlanScript {
         stray == null
             ? List.of()
             : List.of(
-                new ObservedState.Stray(stray, "u", false, new MemberHealth.Silent("refused"))),
+                new ObservedState.Stray(stray, "u", false, new MemberHealth.Silent("rejected"))),
         new TreeMap<>(volume == null ? Map.of() : Map.of(volume, Scheme.HTTP)),
         Integer.parseInt(cluster.getOrDefault("highestVolume", "0")),
         new ObservedState.Earlier(
@@ -339,7 +339,7 @@ final class PlanScript {
 
   private MemberHealth health(Map<String, String> line, boolean learner) {
     if (line.containsKey("silent")) {
-      return new MemberHealth.Silent("refused");
+      return new MemberHealth.Silent("rejected");
     }
     if (line.containsKey("wrongCluster")) {
       return new MemberHealth.WrongCluster("c9");
@@ -357,7 +357,7 @@ final class PlanScript {
             .toList(),
         line.getOrDefault("hash", ""),
         "c1",
-        line.getOrDefault("sick", ""));
+        line.getOrDefault("degraded", ""));
   }
 
   private SpaceUsage space(Map<String, String> line) {

@@ -138,8 +138,8 @@ final class PlannerGoldenTest {
       try {
         world.perform(step, world.kubernetes.stateVersion);
         return "";
-      } catch (FakeStore.Refused | FakeKubernetes.Forbidden refused) {
-        return " => " + refused.getMessage();
+      } catch (FakeStore.Rejected | FakeKubernetes.Forbidden rejected) {
+        return " => " + rejected.getMessage();
       }
     }
   }

@@ -237,7 +237,7 @@ final class PlannerSimulationTest {
                 .from(20),
             new Bug("a volume that is being deleted is not left", BuggyPlanners::ofDeletedVolumes)
                 .shownBy("last step: Done"),
-            new Bug("a refused write is tried again and again", BuggyPlanners::ofRefusals).from(12),
+            new Bug("a rejected write is tried again and again", BuggyPlanners::ofRejections).from(12),
             new Bug("nobody asks whether the next Pod is taken", BuggyPlanners::ofTheNextPod),
             new Bug("time in which nobody looked counts", BuggyPlanners::ofPauses)
                 .shownBy("was waited for")
@@ -452,7 +452,7 @@ final class PlannerSimulationTest {
             new ReadResult.Unknown<>("forgotten"),
             o.clusterId(),
             o.leftovers(),
-            o.refused(),
+            o.rejected(),
             o.requests(),
             o.recovery(),
             o.certificates(),
@@ -531,7 +531,7 @@ final class PlannerSimulationTest {
         list,
         o.clusterId(),
         o.leftovers(),
-        o.refused(),
+        o.rejected(),
         o.requests(),
         o.recovery(),
         o.certificates(),

@@ -21,13 +21,13 @@ final class RejectedStepsTest {
   private static final Step REDIRECT = new Step.RedirectClients("etcd", List.of(), null, "");
   private static final StepOutcome CONFLICT = new StepOutcome.Conflict("it has been modified");
 
-  private final RejectedSteps refusals = new RejectedSteps();
+  private final RejectedSteps rejections = new RejectedSteps();
 
   private Map<Step, String> after(int times, StepOutcome outcome) {
     for (int i = 0; i < times; i++) {
-      refusals.record(STEP, outcome, Instant.EPOCH);
+      rejections.record(STEP, outcome, Instant.EPOCH);
     }
-    return refusals.at(Instant.EPOCH);
+    return rejections.at(Instant.EPOCH);
   }
 
   @Test
@@ -42,19 +42,19 @@ final class RejectedStepsTest {
   void writeThatIsUndoneAgainAndAgain_isPassedOver() {
     assertThat(after(100, new StepOutcome.Applied())).as("while a cache may lag").isEmpty();
     Instant later = Instant.EPOCH.plusSeconds(30);
-    refusals.record(STEP, new StepOutcome.Applied(), later);
-    assertThat(refusals.at(later)).containsKey(STEP);
+    rejections.record(STEP, new StepOutcome.Applied(), later);
+    assertThat(rejections.at(later)).containsKey(STEP);
   }
 
   @Test
   void slowRejections_doNotTakeTurnsAheadOfARepair() {
-    after(1, new StepOutcome.Refused("the webhook timed out"));
+    after(1, new StepOutcome.Rejected("the webhook timed out"));
     Instant later = Instant.EPOCH.plusSeconds(30);
-    refusals.record(new Step.ApplyPeerService(""), new StepOutcome.Refused("this too"), later);
-    assertThat(refusals.at(later)).containsKey(STEP);
+    rejections.record(new Step.ApplyPeerService(""), new StepOutcome.Rejected("this too"), later);
+    assertThat(rejections.at(later)).containsKey(STEP);
 
-    refusals.record(new Step.Wait(""), new StepOutcome.Nothing(), later);
-    assertThat(refusals.at(later)).doesNotContainKey(STEP);
+    rejections.record(new Step.Wait(""), new StepOutcome.Nothing(), later);
+    assertThat(rejections.at(later)).doesNotContainKey(STEP);
   }
 
   @Test
@@ -63,19 +63,19 @@ final class RejectedStepsTest {
   }
 
   @Test
-  void refusedRecord_isPassedOverWhateverTimeItHolds() {
+  void rejectedRecord_isPassedOverWhateverTimeItHolds() {
     Function<Instant, Step> begin =
         now ->
             new Step.UpdateClusterState(
                 ClusterRecord.NONE.begin(ChangeType.ADD_MEMBER, "demo-2", now, "it grows"),
                 "it grows");
-    refusals.record(begin.apply(Instant.EPOCH), new StepOutcome.Refused("quota"), Instant.EPOCH);
-    assertThat(refusals.at(Instant.EPOCH)).containsKey(begin.apply(Instant.MAX).identity());
+    rejections.record(begin.apply(Instant.EPOCH), new StepOutcome.Rejected("quota"), Instant.EPOCH);
+    assertThat(rejections.at(Instant.EPOCH)).containsKey(begin.apply(Instant.MAX).identity());
   }
 
   @Test
   void cacheThatLagsAfterOtherSlowWrites_isNoRejection() {
-    refusals.record(
+    rejections.record(
         new Step.ApplyPeerService(""), new StepOutcome.Applied(), Instant.EPOCH.minusSeconds(30));
     assertThat(after(20, new StepOutcome.Applied())).isEmpty();
   }
@@ -83,14 +83,14 @@ final class RejectedStepsTest {
   @Test
   void urgentStep_isRetriedSoon_butOnlyAfterAnotherStep() {
     for (int i = 0; i < 5; i++) {
-      refusals.recordUrgent(REDIRECT, CONFLICT, Instant.EPOCH);
+      rejections.recordUrgent(REDIRECT, CONFLICT, Instant.EPOCH);
     }
     for (int second = 1; second < 4; second++) {
       Instant now = Instant.EPOCH.plusSeconds(second);
-      assertThat(refusals.at(now)).containsKey(REDIRECT);
-      refusals.record(STEP, new StepOutcome.Applied(), now);
-      assertThat(refusals.at(now)).isEmpty();
-      refusals.recordUrgent(REDIRECT, CONFLICT, now);
+      assertThat(rejections.at(now)).containsKey(REDIRECT);
+      rejections.record(STEP, new StepOutcome.Applied(), now);
+      assertThat(rejections.at(now)).isEmpty();
+      rejections.recordUrgent(REDIRECT, CONFLICT, now);
     }
   }
 
@@ -99,10 +99,10 @@ final class RejectedStepsTest {
     Instant now = Instant.EPOCH;
     for (int second = 0; second <= 30; second++) {
       now = now.plusSeconds(1);
-      refusals.recordUrgent(REDIRECT, CONFLICT, now);
-      refusals.record(STEP, new StepOutcome.Applied(), now);
+      rejections.recordUrgent(REDIRECT, CONFLICT, now);
+      rejections.record(STEP, new StepOutcome.Applied(), now);
     }
-    assertThat(refusals.at(now)).containsKey(STEP);
+    assertThat(rejections.at(now)).containsKey(STEP);
   }
 
   @Test
@@ -112,11 +112,11 @@ final class RejectedStepsTest {
           throw new IllegalStateException("no answer");
         };
     for (int i = 0; i < 5; i++) {
-      refusals.attempt(REDIRECT, true, failing, () -> Instant.EPOCH);
-      assertThatThrownBy(() -> refusals.attempt(STEP, false, failing, () -> Instant.EPOCH))
+      rejections.attempt(REDIRECT, true, failing, () -> Instant.EPOCH);
+      assertThatThrownBy(() -> rejections.attempt(STEP, false, failing, () -> Instant.EPOCH))
           .hasMessage("no answer");
     }
-    assertThat(refusals.at(Instant.EPOCH)).containsOnlyKeys(REDIRECT, STEP);
-    assertThat(refusals.at(Instant.EPOCH.plusSeconds(1))).containsOnlyKeys(STEP);
+    assertThat(rejections.at(Instant.EPOCH)).containsOnlyKeys(REDIRECT, STEP);
+    assertThat(rejections.at(Instant.EPOCH.plusSeconds(1))).containsOnlyKeys(STEP);
   }
 }

@@ -180,9 +180,9 @@ final class SpaceSimulationTest {
     /// The client writes as much as the quota.
     private void requireService() {
       space.clientWrites = true;
-      space.refusedWrites = 0;
+      space.rejectedWrites = 0;
       scenario.runFor(Duration.ofSeconds(world.desired.quota().bytes() / space.writeBytes));
-      assertThat(space.refusedWrites).as(SERVED).isZero();
+      assertThat(space.rejectedWrites).as(SERVED).isZero();
     }
   }
 }

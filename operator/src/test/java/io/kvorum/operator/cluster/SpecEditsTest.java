@@ -98,7 +98,7 @@ final class SpecEditsTest {
                     o.membership(),
                     o.clusterId(),
                     o.leftovers(),
-                    ObservedState.Refused.NOTHING,
+                    ObservedState.Rejected.NOTHING,
                     o.requests(),
                     o.recovery(),
                     o.certificates(),

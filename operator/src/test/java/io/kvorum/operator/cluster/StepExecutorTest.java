@@ -186,7 +186,7 @@ public final class StepExecutorTest {
       }
     }
     assertThat(writes).hasSize(5).allMatch(write -> write.contains("dryRun"));
-    assertThat(outcome).as("after %s", writes).isEqualTo(new StepOutcome.Refused("no"));
+    assertThat(outcome).as("after %s", writes).isEqualTo(new StepOutcome.Rejected("no"));
   }
 
   private static ClusterView viewOf(RecoveryRecord recovery, Pod pod) {
@@ -200,7 +200,7 @@ public final class StepExecutorTest {
             none.membership(),
             "",
             none.leftovers(),
-            none.refused(),
+            none.rejected(),
             List.of(),
             new RecoveryState(
                 new RestoreJobState.Absent(),
@@ -357,10 +357,10 @@ public final class StepExecutorTest {
   }
 
   @Test
-  void whatKubernetesRefuses_isToldInItsWords() {
+  void whatKubernetesRejects_isToldInItsWords() {
     for (int code : new int[] {400, 403, 422, 500}) {
       server.expect().post().withPath(CORE + "pods").andReturn(code, failure(code, "no")).once();
-      assertThat(perform(CREATE_POD)).isEqualTo(new StepOutcome.Refused("no"));
+      assertThat(perform(CREATE_POD)).isEqualTo(new StepOutcome.Rejected("no"));
     }
   }
 
@@ -398,10 +398,10 @@ public final class StepExecutorTest {
               new CertificateObserver(client, () -> 1),
               List::of);
       assertThat(executor.perform(edited, besideACanary(0), CREATE_POD))
-          .isEqualTo(new StepOutcome.Refused("no"));
+          .isEqualTo(new StepOutcome.Rejected("no"));
 
       assertThat(executor.perform(edited, besideACanary(seconds), CREATE_POD))
-          .isEqualTo(getsThem ? new StepOutcome.Applied() : new StepOutcome.Refused("no"));
+          .isEqualTo(getsThem ? new StepOutcome.Applied() : new StepOutcome.Rejected("no"));
     }
     var last = server.getLastRequest();
     assertThat(last.getPath().endsWith("pods") && last.getUtf8Body().contains(":edited"))
@@ -428,7 +428,7 @@ public final class StepExecutorTest {
             seen.membership(),
             "",
             seen.leftovers(),
-            seen.refused(),
+            seen.rejected(),
             List.of(),
             seen.recovery(),
             seen.certificates(),
@@ -438,7 +438,7 @@ public final class StepExecutorTest {
   }
 
   @Test
-  void serverThatCannotAnswerNow_isNoRefusal() {
+  void serverThatCannotAnswerNow_isNoRejection() {
     for (int code : new int[] {429, 503}) {
       server.expect().post().withPath(CORE + "pods").andReturn(code, failure(code, "later")).once();
       assertThatThrownBy(() -> perform(CREATE_POD)).isInstanceOf(KubernetesClientException.class);
@@ -463,7 +463,7 @@ public final class StepExecutorTest {
         .once();
     assertThat(perform(CREATE_POD))
         .isEqualTo(
-            new StepOutcome.Refused(
+            new StepOutcome.Rejected(
                 "Pod demo-1 already exists and does not belong to this cluster"));
   }
 
@@ -497,7 +497,7 @@ public final class StepExecutorTest {
         .always();
     assertThat(perform(new Step.ApplyClientService("")))
         .isEqualTo(
-            new StepOutcome.Refused(
+            new StepOutcome.Rejected(
                 "Service demo-client already exists and does not belong to this cluster"));
     assertThat(server.getRequestCount()).isEqualTo(1);
   }

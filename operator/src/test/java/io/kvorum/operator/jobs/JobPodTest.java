@@ -114,18 +114,18 @@ final class JobPodTest {
   void limitsOfTheOperator_applyToEveryLayer() {
     var strict = new PodPolicy("store", List.of(), false, false, "local");
     String admin = "podTemplate: {spec: {serviceAccountName: admin}}";
-    assertThat(job(strict, admin, "").refusal())
+    assertThat(job(strict, admin, "").rejection())
         .get()
         .asString()
         .endsWith("StoreCluster's spec.podTemplate.spec.serviceAccountName");
-    assertThat(job(strict, "job: {" + admin + "}", "").refusal())
+    assertThat(job(strict, "job: {" + admin + "}", "").rejection())
         .get()
         .asString()
         .endsWith("spec.job.podTemplate.spec.serviceAccountName");
-    assertThat(job(strict, "", "podTemplate: {spec: {nodeSelector: {a: b}}}").refusal()).isEmpty();
+    assertThat(job(strict, "", "podTemplate: {spec: {nodeSelector: {a: b}}}").rejection()).isEmpty();
     assertThat(
             job(new PodPolicy("store", List.of("store"), true, false, "local"), MEMBERS, "")
-                .refusal())
+                .rejection())
         .get()
         .asString()
         .startsWith("the image busybox");

@@ -26,8 +26,8 @@ final class KubernetesClientsIT {
         "genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out user.key",
         "genpkey -algorithm ED25519 -out user.key"
       })
-  void user_logsIn_withAnyKindOfKey(String makeKey, @TempDir Path folder) throws Exception {
-    var certificates = new Certificates(folder);
+  void user_logsIn_withAnyKindOfKey(String makeKey, @TempDir Path directory) throws Exception {
+    var certificates = new Certificates(directory);
     certificates.issue("api", "IP:127.0.0.1");
     certificates.openssl(makeKey.split(" ", -1));
     certificates.openssl(
@@ -36,7 +36,7 @@ final class KubernetesClientsIT {
     // Its one page tells about the connection.
     String serve =
         "openssl s_server -accept 127.0.0.1:0 -www -Verify 1 -CAfile ca.crt -cert api.crt -key api.key";
-    try (Program api = Program.command(serve.split(" ", -1)).in(folder).start()) {
+    try (Program api = Program.command(serve.split(" ", -1)).in(directory).start()) {
       api.awaitLine(ACCEPTS, Duration.ofMinutes(2));
       Config config = Config.empty();
       config.setMasterUrl("https://" + api.output().split(ACCEPTS, -1)[1].strip() + "/");

@@ -52,35 +52,35 @@ final class PodDryRunTest {
   }
 
   /// What is said when members run with one CPU and shall have this much.
-  private Optional<String> refusal(String cpu) {
+  private Optional<String> rejection(String cpu) {
     return new PodDryRun(client)
-        .refusal(settings(cpu), List.of(Demo.pod(settings("1"))), Instant.EPOCH);
+        .rejection(settings(cpu), List.of(Demo.pod(settings("1"))), Instant.EPOCH);
   }
 
   @Test
   void nobodyIsAsked_whileEveryPodIsAsWanted() {
-    assertThat(refusal("1")).isEmpty();
+    assertThat(rejection("1")).isEmpty();
     assertThat(server.getRequestCount()).isZero();
   }
 
   @Test
-  void refusedPod_isToldInKubernetesWords() {
+  void rejectedPod_isToldInKubernetesWords() {
     answer(422, "Pod \"demo-0\" is invalid");
-    assertThat(refusal("2")).hasValue("Pod \"demo-0\" is invalid");
+    assertThat(rejection("2")).hasValue("Pod \"demo-0\" is invalid");
   }
 
   @Test
   void fullQuota_stopsAPodThatAsksForMore_andNoOther() {
     answer(403, QUOTA);
-    assertThat(refusal("2")).hasValue(QUOTA);
+    assertThat(rejection("2")).hasValue(QUOTA);
     answer(403, QUOTA);
-    assertThat(refusal("500m")).isEmpty();
+    assertThat(rejection("500m")).isEmpty();
   }
 
   @Test
   void webhookThatCannotBeAsked_stopsNothing() {
     answer(400, "admission webhook \"a.b\" does not support dry run");
-    assertThat(refusal("2")).isEmpty();
+    assertThat(rejection("2")).isEmpty();
   }
 
   @Test
@@ -88,21 +88,21 @@ final class PodDryRunTest {
     for (String limits : List.of("cpu=2,pods=3", "cpu=3,pods=2")) {
       String words = QUOTA.replace("limited: cpu=3,pods=3", "limited: " + limits);
       answer(403, words);
-      assertThat(refusal("500m")).hasValue(words);
+      assertThat(rejection("500m")).hasValue(words);
     }
   }
 
   @Test
   void podOfSomebodyElseWithTheTrialsName_stopsNothing() {
     answer(new StatusBuilder().withCode(409).withReason("AlreadyExists").build());
-    assertThat(refusal("2")).isEmpty();
+    assertThat(rejection("2")).isEmpty();
   }
 
   @Test
   void clusterWithoutPods_asksToo() {
     answer(422, "invalid");
 
-    assertThat(new PodDryRun(client).refusal(settings("1"), List.of(), Instant.EPOCH))
+    assertThat(new PodDryRun(client).rejection(settings("1"), List.of(), Instant.EPOCH))
         .hasValue("invalid");
   }
 
@@ -110,6 +110,6 @@ final class PodDryRunTest {
   @Test
   void mistypedQuantity_isARejectionLikeAnyOther() {
     answer(400, "it is no quantity");
-    assertThat(refusal("2GB")).hasValue("it is no quantity");
+    assertThat(rejection("2GB")).hasValue("it is no quantity");
   }
 }

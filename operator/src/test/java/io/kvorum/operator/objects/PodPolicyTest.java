@@ -53,7 +53,7 @@ final class PodPolicyTest {
         "podTemplate: {spec: {initContainers: [{name: first, image: 'evil:v1'}]}}",
         "podTemplate: {spec: {volumes: [{name: tools, image: {reference: 'evil:v1'}}]}}"
       })
-  void otherImage_isRefusedWhereverItStands(String fields) {
+  void otherImage_isRejectedWhereverItStands(String fields) {
     assertThat(PodTemplate.fault(settings(FEW_IMAGES, fields)))
         .get()
         .asString()

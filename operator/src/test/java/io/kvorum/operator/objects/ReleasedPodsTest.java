@@ -44,8 +44,8 @@ final class ReleasedPodsTest {
 
   /// This makes the file that the next release keeps.
   @Test
-  void podsOfThisVersion_areNotRestarted(@TempDir Path folder) throws IOException {
-    Path next = Releases.next(folder);
+  void podsOfThisVersion_areNotRestarted(@TempDir Path directory) throws IOException {
+    Path next = Releases.next(directory);
     ArrayNode kept = JSON.createArrayNode();
     for (Path sample : samples()) {
       ObjectNode cluster = withDefaults(yaml(sample));

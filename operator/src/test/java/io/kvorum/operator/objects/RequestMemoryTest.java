@@ -20,8 +20,8 @@ final class RequestMemoryTest {
         new KubernetesSerialization().unmarshal(text, StoreCluster.class), PodPolicy.DEFAULT);
   }
 
-  private static Optional<String> refusal(String spec) {
-    return PodTemplate.refusalOfMemory(settings(10, spec), List.of());
+  private static Optional<String> rejection(String spec) {
+    return PodTemplate.rejectionOfMemory(settings(10, spec), List.of());
   }
 
   @ParameterizedTest
@@ -48,7 +48,7 @@ final class RequestMemoryTest {
             .build();
 
     assertThat(
-            PodTemplate.refusalOfMemory(settings(request, limit(memory)), List.of(pod))
+            PodTemplate.rejectionOfMemory(settings(request, limit(memory)), List.of(pod))
                 .orElse("allowed"))
         .contains(expected);
   }
@@ -61,9 +61,9 @@ final class RequestMemoryTest {
   void memoryLimit_mustFitTheLargestRequest() {
     String small = "resources: {limits: {memory: 256Mi}}";
 
-    assertThat(refusal("")).isEmpty();
-    assertThat(refusal(small).orElseThrow()).contains("allows requests of 2097152 bytes");
-    assertThat(refusal("podTemplate: {spec: {containers: [{name: store, " + small + "}]}}"))
-        .isEqualTo(refusal(small));
+    assertThat(rejection("")).isEmpty();
+    assertThat(rejection(small).orElseThrow()).contains("allows requests of 2097152 bytes");
+    assertThat(rejection("podTemplate: {spec: {containers: [{name: store, " + small + "}]}}"))
+        .isEqualTo(rejection(small));
   }
 }

@@ -162,10 +162,10 @@ final class RecoveryStepsTest {
 
     assertThat(perform("backupRef: {name: typo}", RESTORE))
         .asString()
-        .contains("Refused", "typo does not exist");
+        .contains("Rejected", "typo does not exist");
     assertThat(perform("backupRef: {name: running}", RESTORE))
         .asString()
-        .contains("Refused", "has not succeeded");
+        .contains("Rejected", "has not succeeded");
     perform("backupRef: {name: done}", RESTORE);
     assertThat(arguments(podOfJob())).contains("s3://old/prod", "--cluster-id=a1-2", "--backup=n7");
   }

@@ -57,7 +57,7 @@ final class AdminClientIT {
     return member(null);
   }
 
-  /// A member that leads, and refuses changes.
+  /// A member that leads, and rejects changes.
   private Server member(@Nullable SslContext tls) throws IOException {
     return NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
         .sslContext(tls)
@@ -218,7 +218,7 @@ final class AdminClientIT {
   }
 
   @Test
-  void refusal_isToldInTheStoresWords() throws IOException {
+  void rejection_isToldInTheStoresWords() throws IOException {
     Server member = member();
     try (var stores = new AdminClient(new SeenRevisions(), () -> {})) {
       connect(stores, at(member.getPort()));
@@ -236,14 +236,14 @@ final class AdminClientIT {
 
   /// Tools write keys in three forms; cert-manager's own is the oldest.
   @Test
-  void keysInEveryForm_openAMember(@TempDir Path folder) throws Exception {
-    var certificates = new Certificates(folder);
+  void keysInEveryForm_openAMember(@TempDir Path directory) throws Exception {
+    var certificates = new Certificates(directory);
     certificates.issue("sec1", "DNS:demo-1");
     certificates.issueRsa("pkcs1", "DNS:demo-1");
     certificates.issue("pkcs8", "DNS:demo-1");
     certificates.rewriteKey("pkcs8", "new");
-    Files.move(folder.resolve("new.key"), folder.resolve("pkcs8.key"), REPLACE_EXISTING);
-    MemberEndpoint.Certificates own = secret(folder, "sec1");
+    Files.move(directory.resolve("new.key"), directory.resolve("pkcs8.key"), REPLACE_EXISTING);
+    MemberEndpoint.Certificates own = secret(directory, "sec1");
     Server member =
         member(
             GrpcSslContexts.configure(
@@ -254,7 +254,7 @@ final class AdminClientIT {
     try (var stores = new AdminClient(new SeenRevisions(), () -> {})) {
       for (String form : List.of("sec1", "pkcs1", "pkcs8")) {
         var endpoint =
-            new MemberEndpoint("127.0.0.1", member.getPort(), "demo-1", secret(folder, form));
+            new MemberEndpoint("127.0.0.1", member.getPort(), "demo-1", secret(directory, form));
         // A first handshake on a loaded machine may take longer than the operator waits at once.
         Await.until(
             "an answer to a key as " + form,
@@ -267,13 +267,13 @@ final class AdminClientIT {
     }
   }
 
-  private static MemberEndpoint.Certificates secret(Path folder, String name) throws IOException {
+  private static MemberEndpoint.Certificates secret(Path directory, String name) throws IOException {
     return new MemberEndpoint.Certificates(
         "demo-client",
         Map.of(
-            "ca.crt", Files.readString(folder.resolve("ca.crt")),
-            "tls.crt", Files.readString(folder.resolve(name + ".crt")),
-            "tls.key", Files.readString(folder.resolve(name + ".key"))));
+            "ca.crt", Files.readString(directory.resolve("ca.crt")),
+            "tls.crt", Files.readString(directory.resolve(name + ".crt")),
+            "tls.key", Files.readString(directory.resolve(name + ".key"))));
   }
 
   @Test

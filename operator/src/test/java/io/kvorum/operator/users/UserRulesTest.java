@@ -72,7 +72,7 @@ final class UserRulesTest {
             Instant.EPOCH);
   }
 
-  private static String refusal(AccountStep step) {
+  private static String rejection(AccountStep step) {
     return Objects.requireNonNull(((AccountStep.Report) step).finding()).message();
   }
 
@@ -228,7 +228,7 @@ final class UserRulesTest {
         .map(each -> each.getPrefix().toStringUtf8())
         .containsExactly("/a/", "/b/");
     assertThat(tenants.fault()).asString().contains("a has a prefix that overlaps that of b");
-    assertThat(refusal(next(spec, user("c", "app", ""))))
+    assertThat(rejection(next(spec, user("c", "app", ""))))
         .isEqualTo(
             "StoreCluster demo in namespace own does not allow this namespace; ask its owner for a valid entry in spec.auth.tenants");
   }
@@ -240,9 +240,9 @@ final class UserRulesTest {
     assertThat(sweep(true)).isInstanceOf(AccountStep.Report.class);
     addTenant("a", "b");
 
-    assertThat(refusal(next("", user("own", "old", ""))))
+    assertThat(rejection(next("", user("own", "old", ""))))
         .contains("set spec.existingUser to Adopt");
-    assertThat(refusal(next(TENANTS, user("a", "old", "existingUser: Adopt"))))
+    assertThat(rejection(next(TENANTS, user("a", "old", "existingUser: Adopt"))))
         .contains("did not make");
     assertThat(requests(next("", user("own", "old", "existingUser: Adopt")))).isNotEmpty();
   }
@@ -617,17 +617,17 @@ final class UserRulesTest {
   }
 
   @Test
-  void secondObjectForAUser_reservedNames_andCertificatesWithoutTls_areRefused() {
+  void secondObjectForAUser_reservedNames_andCertificatesWithoutTls_areRejected() {
     assertThat(
-            refusal(
+            rejection(
                 next(
                     "",
                     user("own", "second", "username: app"),
                     user("own", "first", "username: app"))))
         .startsWith("StoreUser first has the user app");
-    assertThat(refusal(next("", user("own", "root", "")))).contains("reserved");
-    assertThat(refusal(next("", user("own", "kvorum-member", "")))).contains("reserved");
-    assertThat(refusal(next("", user("own", "b", "credentials: {type: Certificate}"))))
+    assertThat(rejection(next("", user("own", "root", "")))).contains("reserved");
+    assertThat(rejection(next("", user("own", "kvorum-member", "")))).contains("reserved");
+    assertThat(rejection(next("", user("own", "b", "credentials: {type: Certificate}"))))
         .contains("asks for no client certificates");
   }
 
@@ -648,7 +648,7 @@ final class UserRulesTest {
     IntStream.range(0, 598).forEach(i -> store.addRolesBuilder().setName("kvorum:user:a/u" + i));
 
     assertThat(requests(next(TENANTS, user("a", "app", "")))).isNotEmpty();
-    assertThat(refusal(next(TENANTS, user("a", "app", wide)))).contains("too many");
+    assertThat(rejection(next(TENANTS, user("a", "app", wide)))).contains("too many");
     assertThat(new UserRules(seen(TENANTS), user("a", "u1", wide)).judge().grant().permissions())
         .isEmpty();
     assertThat(requests(next(TENANTS, user("own", "app", wide)))).isNotEmpty();
@@ -751,11 +751,11 @@ final class UserRulesTest {
     addImported("app", "app~2");
     String named = "credentials: {passwordSecretRef: {name: old}, rotation: %d}";
 
-    assertThat(refusal(next("", user("own", "app", named.formatted(0))))).contains("was imported");
+    assertThat(rejection(next("", user("own", "app", named.formatted(0))))).contains("was imported");
     assertThat(next("", user("own", "app", named.formatted(2))))
         .isInstanceOf(AccountStep.Update.class);
     store.getUsersBuilder(0).setNoPassword(true);
-    assertThat(refusal(next("", user("own", "app", named.formatted(2))))).contains("was imported");
+    assertThat(rejection(next("", user("own", "app", named.formatted(2))))).contains("was imported");
   }
 
   @Test
@@ -764,7 +764,7 @@ final class UserRulesTest {
     addUsers("app");
     String named = "credentials: {passwordSecretRef: {name: old}, rotation: 1, overlap: %s}";
 
-    assertThat(refusal(next("", user("own", "app", named.formatted("24h")))))
+    assertThat(rejection(next("", user("own", "app", named.formatted("24h")))))
         .contains("several rotations");
     assertThat(requests(next("", user("own", "app", named.formatted("0s")))))
         .containsExactly("name: \"app\"");
@@ -778,7 +778,7 @@ final class UserRulesTest {
     StoreUser user =
         user("own", "app", "credentials: {passwordSecretRef: {name: old}, rotation: 1}");
 
-    assertThat(refusal(next("", user))).contains("several rotations");
+    assertThat(rejection(next("", user))).contains("several rotations");
     user.setStatus(YAML.unmarshal("secretName: app", StoreUserStatus.class));
     assertThat(requests(next("", user))).containsExactly("name: \"app\"");
   }
@@ -795,7 +795,7 @@ final class UserRulesTest {
 
     assertThat(sweep(true)).isInstanceOf(AccountStep.Report.class);
     assertThat(AuthRules.builtIn(seen("auth: {}"), true)).isEmpty();
-    assertThat(refusal(next("", user("own", "app", "")))).contains("was imported");
+    assertThat(rejection(next("", user("own", "app", "")))).contains("was imported");
     assertThat(
             requests(next("", user("own", "app", "credentials: {passwordSecretRef: {name: old}}"))))
         .as("an adoption whose password is rejected has not begun")

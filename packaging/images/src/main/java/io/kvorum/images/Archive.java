@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The OCI archive of one image for one platform, in the folder `output`.
+/// The OCI archive of one image for one platform, in the directory `output`.
 record Archive(Path output, Image image, Platform platform, String version) {
 
   /// The modification time of every file, so that identical layers have the same digest.
@@ -46,7 +46,7 @@ record Archive(Path output, Image image, Platform platform, String version) {
     return output.resolve(image + "-" + platform + ".tar");
   }
 
-  /// The folder with the image's files, which the Dockerfile copies as well.
+  /// The directory with the image's files, which the Dockerfile copies as well.
   Path root() {
     return output.resolve("files").resolve(image + "-" + platform);
   }
@@ -77,7 +77,7 @@ record Archive(Path output, Image image, Platform platform, String version) {
         .setUser(image.user())
         .setExposedPorts(image.ports().stream().map(Port::tcp).collect(Collectors.toSet()))
         .setEnvironment(Image.environment())
-        .setWorkingDirectory(AbsoluteUnixPath.get("/" + image.workingFolder()))
+        .setWorkingDirectory(AbsoluteUnixPath.get("/" + image.workingDirectory()))
         .setEntrypoint(image.entryPoint())
         .addLabel("org.opencontainers.image.title", "kvorum-" + image)
         .addLabel("org.opencontainers.image.description", image.description())
@@ -102,10 +102,10 @@ record Archive(Path output, Image image, Platform platform, String version) {
 
   private List<FileEntriesLayer> layers() throws IOException {
     Map<Layer, FileEntriesLayer.Builder> layers = new EnumMap<>(Layer.class);
-    for (Path file : Folders.walk(root())) {
+    for (Path file : Directories.walk(root())) {
       String path = root().relativize(file).toString();
       // Jib adds a file's parent directories itself.
-      if (!Files.isDirectory(file) || path.equals("tmp") || path.equals(image.workingFolder())) {
+      if (!Files.isDirectory(file) || path.equals("tmp") || path.equals(image.workingDirectory())) {
         layers
             .computeIfAbsent(
                 layerOf(path),
@@ -123,7 +123,7 @@ record Archive(Path output, Image image, Platform platform, String version) {
     if (path.startsWith(Image.HOME + "/lib/") && !path.endsWith("-" + version + ".jar")) {
       return Layer.LIBRARIES;
     }
-    return Stream.of(Image.HOME, "usr/local/", Image.STORE.workingFolder())
+    return Stream.of(Image.HOME, "usr/local/", Image.STORE.workingDirectory())
             .anyMatch(path::startsWith)
         ? Layer.PROGRAMS
         : Layer.SYSTEM;

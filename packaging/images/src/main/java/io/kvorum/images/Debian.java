@@ -98,7 +98,7 @@ final class Debian {
     String name = "main/binary-" + platform + "/Packages.xz";
     String checksum =
         find(release(archive, suite).text(), "^ (\\p{XDigit}{64}) +\\d+ " + name + "$")
-            .orElseThrow(() -> refused(archive + "dists/" + suite, "has no signed " + name));
+            .orElseThrow(() -> rejected(archive + "dists/" + suite, "has no signed " + name));
     Path file = downloads.resolve(suite + "_" + platform + ".xz");
     download(archive + "dists/" + suite + "/" + name, checksum, file);
     try (var in = new XZInputStream(new BufferedInputStream(Files.newInputStream(file)))) {
@@ -112,13 +112,13 @@ final class Debian {
     try (InputStream in = open(url)) {
       file = new String(in.readNBytes(MAX_RELEASE_BYTES), UTF_8);
     } catch (IOException | IllegalArgumentException e) {
-      throw refused(url, "cannot be fetched (" + e + ")");
+      throw rejected(url, "cannot be fetched (" + e + ")");
     }
-    String text = keys.signedText(file).orElseThrow(() -> refused(url, "is not signed by Debian"));
+    String text = keys.signedText(file).orElseThrow(() -> rejected(url, "is not signed by Debian"));
     var release = new Listing(archive, text);
     // The same key signs other suites, such as the unstable one.
     if (!release.field("Codename").equals(suite)) {
-      throw refused(url, "belongs to " + release.field("Codename"));
+      throw rejected(url, "belongs to " + release.field("Codename"));
     }
     // Debian allows a week. A mirror without internet access is often older, and still genuine.
     String until = release.field("Valid-Until").replace("UTC", "GMT");
@@ -134,12 +134,12 @@ final class Debian {
   private static void download(String url, String checksum, Path file) throws IOException {
     if (!fits(file, checksum)) {
       try (InputStream in = open(url)) {
-        Folders.write(file, in);
+        Directories.write(file, in);
       } catch (IOException e) {
-        throw refused(url, "cannot be fetched (" + e + ")");
+        throw rejected(url, "cannot be fetched (" + e + ")");
       }
       if (!fits(file, checksum)) {
-        throw refused(url, "does not have the checksum that Debian has signed");
+        throw rejected(url, "does not have the checksum that Debian has signed");
       }
     }
   }
@@ -169,7 +169,7 @@ final class Debian {
         .map(match -> match.group(1));
   }
 
-  private static ImageBuildException refused(String url, String problem) {
+  private static ImageBuildException rejected(String url, String problem) {
     return new ImageBuildException(
         url + " " + problem + ". Try again, or choose another Debian mirror with --mirror URL");
   }

@@ -16,12 +16,12 @@ import org.tukaani.xz.XZInputStream;
 record DebianPackage(String name, String description, Path file) {
 
   /// Unpacks the files and links that `wanted` accepts. Paths have no leading slash.
-  void unpack(Path folder, Predicate<String> wanted) throws IOException {
+  void unpack(Path directory, Predicate<String> wanted) throws IOException {
     try (var members =
         new ArArchiveInputStream(new BufferedInputStream(Files.newInputStream(file)))) {
       for (var member = members.getNextEntry(); member != null; member = members.getNextEntry()) {
         if (member.getName().equals("data.tar.xz")) {
-          unpack(new XZInputStream(members), folder, wanted);
+          unpack(new XZInputStream(members), directory, wanted);
           return;
         }
       }
@@ -29,15 +29,15 @@ record DebianPackage(String name, String description, Path file) {
     throw new ImageBuildException(file + " has no data.tar.xz");
   }
 
-  private void unpack(InputStream data, Path folder, Predicate<String> wanted) throws IOException {
+  private void unpack(InputStream data, Path directory, Predicate<String> wanted) throws IOException {
     var tar = new TarArchiveInputStream(data, "UTF-8");
     for (var entry = tar.getNextEntry(); entry != null; entry = tar.getNextEntry()) {
-      Path target = folder.resolve(entry.getName()).normalize();
-      if (entry.isDirectory() || !wanted.test(folder.relativize(target).toString())) {
+      Path target = directory.resolve(entry.getName()).normalize();
+      if (entry.isDirectory() || !wanted.test(directory.relativize(target).toString())) {
         continue;
       }
       Path linked = target.resolveSibling(entry.getLinkName()).normalize();
-      if (!target.startsWith(folder) || !linked.startsWith(folder)) {
+      if (!target.startsWith(directory) || !linked.startsWith(directory)) {
         throw new ImageBuildException(
             file + " has an entry that leads outside the target directory: " + entry.getName());
       }
@@ -45,14 +45,14 @@ record DebianPackage(String name, String description, Path file) {
         Files.createDirectories(target.getParent());
         Files.createSymbolicLink(target, Path.of(entry.getLinkName()));
       } else {
-        Folders.write(target, tar);
+        Directories.write(target, tar);
       }
     }
   }
 
   /// Records this package in the image, where vulnerability scanners look for it.
   void register(Path root) throws IOException {
-    Folders.write(
+    Directories.write(
         root.resolve("var/lib/dpkg/status.d").resolve(name),
         description + "Status: install ok installed\n");
   }

@@ -10,7 +10,7 @@ enum Image {
   STORE("A member of a replicated key-value store that speaks etcd's API"),
   OPERATOR("The Kubernetes operator for Kvorum's store clusters");
 
-  /// The folder of programs, libraries and Java runtime.
+  /// The directory of programs, libraries and Java runtime.
   static final String HOME = "opt/kvorum";
 
   static final String JAVA = HOME + "/java";
@@ -60,7 +60,7 @@ enum Image {
 
   /// The working directory. Any user may write to it, and so to a new volume that Docker mounts
   /// there.
-  String workingFolder() {
+  String workingDirectory() {
     return switch (this) {
       case STORE -> "var/lib/etcd";
       case OPERATOR -> "tmp";

@@ -38,7 +38,7 @@ final class JavaRuntime {
     DebianPackage stripped = debian.fetch("openjdk-25-jre-headless");
     stripped.unpack(scratch, path -> path.startsWith(home + "/") && path.endsWith(".so"));
     stripped.register(root);
-    for (Path file : Folders.walk(runtime)) {
+    for (Path file : Directories.walk(runtime)) {
       Path smaller = scratch.resolve(home).resolve(runtime.relativize(file));
       if (Files.isRegularFile(smaller)) {
         Files.copy(smaller, file, StandardCopyOption.REPLACE_EXISTING);

@@ -158,7 +158,7 @@ public final class Main implements Callable<Integer> {
         push(prefix, scratch);
       }
     } finally {
-      Folders.delete(scratch);
+      Directories.delete(scratch);
     }
     return 0;
   }
@@ -184,8 +184,8 @@ public final class Main implements Callable<Integer> {
               + image
               + (possible == Training.NONE ? "" : ", with start-up caches"));
       Files.deleteIfExists(archive.file());
-      Folders.delete(archive.root());
-      Folders.copy(shared, archive.root());
+      Directories.delete(archive.root());
+      Directories.copy(shared, archive.root());
       programs.add(image, platform, archive.root());
       if (base == null && platform.isThisMachine()) {
         SystemFiles.checkLibraries(platform, archive.root());

@@ -27,7 +27,7 @@ enum Platform {
     return javaName.equals(System.getProperty("os.arch"));
   }
 
-  /// Debian's folder of shared libraries.
+  /// Debian's directory of shared libraries.
   String libraries() {
     return "usr/lib/" + triplet;
   }

@@ -18,7 +18,7 @@ import java.util.zip.ZipFile;
 /// arguments.
 ///
 /// @param project the checkout
-/// @param built the folder of its last build
+/// @param built the directory of its last build
 record ProgramFiles(Path project, Path built) {
 
   /// How much training the start-up caches get.
@@ -33,7 +33,7 @@ record ProgramFiles(Path project, Path built) {
     }
   }
 
-  /// Adds jars, native libraries and the writable folders to the folder `root`.
+  /// Adds jars, native libraries and the writable directories to the directory `root`.
   void add(Image image, Platform platform, Path root) throws IOException {
     Path home = root.resolve(Image.HOME);
     Files.createDirectories(home.resolve("lib"));
@@ -50,12 +50,12 @@ record ProgramFiles(Path project, Path built) {
       }
       Files.writeString(home.resolve(program + ".classpath"), String.join(":", jars));
     }
-    Folders.write(
+    Directories.write(
         root.resolve("usr/share/doc/kvorum/copyright"),
         Files.readString(project.resolve("LICENSE")));
-    for (String folder : List.of("tmp", image.workingFolder())) {
+    for (String directory : List.of("tmp", image.workingDirectory())) {
       Files.setPosixFilePermissions(
-          Files.createDirectories(root.resolve(folder)),
+          Files.createDirectories(root.resolve(directory)),
           PosixFilePermissions.fromString("rwxrwxrwx"));
     }
     if (image == Image.STORE) {
@@ -65,21 +65,21 @@ record ProgramFiles(Path project, Path built) {
   }
 
   /// Copies the native libraries out of their jars. A container has no place to do so at its start.
-  private static void unpackNativeCode(Platform platform, Path folder) throws IOException {
-    for (Path file : Folders.walk(folder)) {
+  private static void unpackNativeCode(Platform platform, Path directory) throws IOException {
+    for (Path file : Directories.walk(directory)) {
       try (var jar = new ZipFile(file.toFile())) {
         for (String library : platform.nativeLibraries()) {
           ZipEntry entry = jar.getEntry(library);
           if (entry != null) {
-            Folders.write(
-                folder.resolve(Path.of(library).getFileName()), jar.getInputStream(entry));
+            Directories.write(
+                directory.resolve(Path.of(library).getFileName()), jar.getInputStream(entry));
           }
         }
       }
     }
     for (String library : platform.nativeLibraries()) {
-      if (Files.notExists(folder.resolve(Path.of(library).getFileName()))) {
-        throw new ImageBuildException("no jar in " + folder + " has " + library);
+      if (Files.notExists(directory.resolve(Path.of(library).getFileName()))) {
+        throw new ImageBuildException("no jar in " + directory + " has " + library);
       }
     }
   }
@@ -88,8 +88,8 @@ record ProgramFiles(Path project, Path built) {
   private static void addCommands(Image image, Path root) throws IOException {
     for (Map.Entry<String, String> command : image.commands().entrySet()) {
       Path file = root.resolve("usr/local/bin").resolve(command.getKey());
-      Folders.write(file, "#!" + String.join(" ", Image.command(command.getValue())) + "\n");
-      Folders.makeExecutable(file);
+      Directories.write(file, "#!" + String.join(" ", Image.command(command.getValue())) + "\n");
+      Directories.makeExecutable(file);
     }
   }
 

@@ -32,11 +32,11 @@ final class Registry {
 
   /// The credentials that `docker login` has stored.
   static CredentialRetriever credentials(ImageReference image) {
-    String folder = System.getenv("DOCKER_CONFIG");
+    String directory = System.getenv("DOCKER_CONFIG");
     var retrievers = CredentialRetrieverFactory.forImage(image, _ -> {});
-    return folder == null
+    return directory == null
         ? retrievers.dockerConfig()
-        : retrievers.dockerConfig(Path.of(folder, "config.json"));
+        : retrievers.dockerConfig(Path.of(directory, "config.json"));
   }
 
   /// Pushes the archives of one image, and tags an index of their platforms.

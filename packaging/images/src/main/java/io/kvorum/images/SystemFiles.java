@@ -55,25 +55,25 @@ final class SystemFiles {
     Path loader = root.resolve(platform.loader());
     Files.createDirectories(loader.getParent());
     Files.copy(root.resolve(platform.libraries()).resolve(loader.getFileName()), loader);
-    Folders.makeExecutable(loader);
+    Directories.makeExecutable(loader);
     Files.copy(root.resolve("usr/lib/os-release"), root.resolve("etc/os-release"));
-    Folders.write(root.resolve("etc/nsswitch.conf"), "hosts: files dns\n");
+    Directories.write(root.resolve("etc/nsswitch.conf"), "hosts: files dns\n");
     // The users that a compose file can name with etcd's image.
-    Folders.write(
+    Directories.write(
         root.resolve("etc/passwd"),
         """
         root:x:0:0::/:/sbin/nologin
         nonroot:x:65532:65532::/:/sbin/nologin
         nobody:x:65534:65534::/:/sbin/nologin
         """);
-    Folders.write(root.resolve("etc/group"), "root:x:0:\nnonroot:x:65532:\nnobody:x:65534:\n");
+    Directories.write(root.resolve("etc/group"), "root:x:0:\nnonroot:x:65532:\nnobody:x:65534:\n");
     trustPublicAuthorities(root);
   }
 
   /// Jib's layers cannot hold symbolic links. The loader uses the link's name, so each library
   /// replaces its link.
-  private static void keepLinkedNames(Path folder) throws IOException {
-    for (Path file : Folders.walk(folder)) {
+  private static void keepLinkedNames(Path directory) throws IOException {
+    for (Path file : Directories.walk(directory)) {
       if (Files.isSymbolicLink(file)) {
         Files.move(file.toRealPath(), file, StandardCopyOption.REPLACE_EXISTING);
       }
@@ -87,7 +87,7 @@ final class SystemFiles {
     try (OutputStream out = Files.newOutputStream(list)) {
       var store = KeyStore.getInstance("PKCS12");
       store.load(null, null);
-      for (Path file : Folders.walk(root.resolve(AUTHORITIES))) {
+      for (Path file : Directories.walk(root.resolve(AUTHORITIES))) {
         if (Files.isRegularFile(file)) {
           try (InputStream in = Files.newInputStream(file)) {
             store.setCertificateEntry(
@@ -101,7 +101,7 @@ final class SystemFiles {
       throw new ImageBuildException(
           "cannot read the certificates of Debian's ca-certificates: " + e, e);
     }
-    Folders.delete(root.resolve(AUTHORITIES));
+    Directories.delete(root.resolve(AUTHORITIES));
   }
 
   /// Uses the image's own loader to check that all required shared libraries are present. A JDK
@@ -111,7 +111,7 @@ final class SystemFiles {
     String path = "%s:%s/lib:%2$s/lib/server".formatted(root.resolve(platform.libraries()), java);
     String remedy =
         ". Build with Eclipse Temurin as JAVA_HOME, or choose a suitable image with --base";
-    for (Path file : Folders.walk(root.resolve(Image.HOME))) {
+    for (Path file : Directories.walk(root.resolve(Image.HOME))) {
       if (!file.toString().endsWith(".so")) {
         continue;
       }

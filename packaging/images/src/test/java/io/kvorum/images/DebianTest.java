@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.tukaani.xz.LZMA2Options;
 import org.tukaani.xz.XZOutputStream;
 
-/// Packages from a mirror that is a folder.
+/// Packages from a mirror that is a directory.
 final class DebianTest {
 
   private static final String SECURITY = "debian-security/dists/trixie-security/";
@@ -45,7 +45,7 @@ final class DebianTest {
 
   private final List<String> warnings = new ArrayList<>();
   private final PGPKeyPair key = newKey();
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   DebianTest() throws PGPException {}
 
@@ -69,33 +69,33 @@ final class DebianTest {
   }
 
   @Test
-  void alteredPackage_isRefused() throws Exception {
+  void alteredPackage_isRejected() throws Exception {
     publishBoth();
-    Files.writeString(folder.resolve("debian-security/libc6.deb"), "forged");
-    assertRefused("libc6.deb does not have the checksum");
+    Files.writeString(directory.resolve("debian-security/libc6.deb"), "forged");
+    assertRejected("libc6.deb does not have the checksum");
   }
 
   @Test
-  void alteredIndex_isRefused() throws Exception {
+  void alteredIndex_isRejected() throws Exception {
     publishBoth();
     String genuine = Files.readString(release());
     publish("debian-security", "trixie-security", "3", "./forged");
     Files.writeString(release(), genuine);
-    assertRefused("Packages.xz does not have the checksum");
+    assertRejected("Packages.xz does not have the checksum");
   }
 
   @Test
-  void alteredRelease_isRefused() throws Exception {
+  void alteredRelease_isRejected() throws Exception {
     publishBoth();
     Files.writeString(release(), Files.readString(release()).replace("SHA256:\n ", "SHA256:\n 0"));
-    assertRefused("InRelease is not signed by Debian");
+    assertRejected("InRelease is not signed by Debian");
   }
 
   @Test
-  void signatureOfAnotherKey_isRefused() throws Exception {
+  void signatureOfAnotherKey_isRejected() throws Exception {
     publishBoth();
     Files.writeString(release(), signed(releaseText(SECURITY, "trixie-security"), newKey()));
-    assertRefused("InRelease is not signed by Debian");
+    assertRejected("InRelease is not signed by Debian");
   }
 
   @Test
@@ -105,18 +105,18 @@ final class DebianTest {
     String genuine = signed("Codename: trixie-security", key);
 
     Files.writeString(release(), forged);
-    assertRefused("is not signed by Debian");
+    assertRejected("is not signed by Debian");
     Files.writeString(release(), forged + genuine);
-    assertRefused("is not signed by Debian");
+    assertRejected("is not signed by Debian");
     Files.writeString(release(), genuine + forged);
-    assertRefused("has no signed " + INDEX);
+    assertRejected("has no signed " + INDEX);
   }
 
   @Test
-  void releaseOfAnotherSuite_isRefused() throws Exception {
+  void releaseOfAnotherSuite_isRejected() throws Exception {
     publishBoth();
     Files.writeString(release(), signed(releaseText(SECURITY, "sid"), key));
-    assertRefused("InRelease belongs to sid");
+    assertRejected("InRelease belongs to sid");
   }
 
   @Test
@@ -139,32 +139,32 @@ final class DebianTest {
   }
 
   @Test
-  void entryThatLeavesTheFolder_isRefused() throws Exception {
+  void entryThatLeavesTheDirectory_isRejected() throws Exception {
     publish("debian", "trixie", "1", "./version");
     publish("debian-security", "trixie-security", "2", "./../escaped");
     assertThatThrownBy(() -> unpacked("root")).hasMessageContaining("leads out");
-    assertThat(folder.resolve("escaped")).doesNotExist();
+    assertThat(directory.resolve("escaped")).doesNotExist();
   }
 
   @Test
   void mirrorThatIsNotThere_isNamedWithTheRemedy() {
-    assertRefused("debian/dists/trixie/InRelease cannot be fetched");
+    assertRejected("debian/dists/trixie/InRelease cannot be fetched");
   }
 
-  private void assertRefused(String problem) {
+  private void assertRejected(String problem) {
     assertThatThrownBy(() -> unpacked("root")).hasMessageContainingAll(problem, "--mirror");
-    assertThat(folder.resolve("root")).doesNotExist();
+    assertThat(directory.resolve("root")).doesNotExist();
   }
 
   private Path unpacked(String name) throws IOException {
-    Path root = folder.resolve(name);
+    Path root = directory.resolve(name);
     var ring = new PGPPublicKeyRing(List.of(key.getPublicKey()));
     var keys = new DebianKeys(new PGPPublicKeyRingCollection(List.of(ring)));
     new Debian(
-            folder.toUri().toString(),
+            directory.toUri().toString(),
             keys,
             Platform.ARM64,
-            folder.resolve("downloads"),
+            directory.resolve("downloads"),
             warnings::add)
         .fetch("libc6")
         .unpack(root, _ -> true);
@@ -172,7 +172,7 @@ final class DebianTest {
   }
 
   private Path release() {
-    return folder.resolve(SECURITY + "InRelease");
+    return directory.resolve(SECURITY + "InRelease");
   }
 
   private void publishBoth() throws IOException, PGPException {
@@ -202,14 +202,14 @@ final class DebianTest {
         "Package: libc6\nVersion: %s\nFilename: libc6.deb\nSHA256: %s\n"
             .formatted(version, sha256(deb.toByteArray()));
     String dist = archive + "/dists/" + suite + "/";
-    Folders.write(
-        folder.resolve(dist + INDEX), new ByteArrayInputStream(xz(index.getBytes(UTF_8))));
-    Files.writeString(folder.resolve(dist + "InRelease"), signed(releaseText(dist, suite), key));
-    Files.write(folder.resolve(archive + "/libc6.deb"), deb.toByteArray());
+    Directories.write(
+        directory.resolve(dist + INDEX), new ByteArrayInputStream(xz(index.getBytes(UTF_8))));
+    Files.writeString(directory.resolve(dist + "InRelease"), signed(releaseText(dist, suite), key));
+    Files.write(directory.resolve(archive + "/libc6.deb"), deb.toByteArray());
   }
 
   private String releaseText(String dist, String codename) throws IOException {
-    byte[] index = Files.readAllBytes(folder.resolve(dist + INDEX));
+    byte[] index = Files.readAllBytes(directory.resolve(dist + INDEX));
     return "Codename: %s\nSHA256:\n %s %d %s"
         .formatted(codename, sha256(index), index.length, INDEX);
   }

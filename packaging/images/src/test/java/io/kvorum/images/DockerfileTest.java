@@ -35,7 +35,7 @@ final class DockerfileTest {
                     : image.ports().stream()
                         .map(String::valueOf)
                         .collect(joining(" ", "\nEXPOSE ", "")),
-                image.workingFolder(),
+                image.workingDirectory(),
                 String.join("\", \"", image.entryPoint()));
     assertThat(ProjectRoot.find().resolve("packaging/images/Dockerfile")).content().contains(stage);
   }

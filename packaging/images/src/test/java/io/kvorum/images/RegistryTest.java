@@ -25,7 +25,7 @@ final class RegistryTest {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final String VERSION = "1.2.3";
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
   @AutoClose private final TinyRegistry registry;
   private final StringWriter errors = new StringWriter();
 
@@ -76,7 +76,7 @@ final class RegistryTest {
   }
 
   @Test
-  void plainHttp_isRefusedUnlessAllowed() {
+  void plainHttp_isRejectedUnlessAllowed() {
     assertThat(push()).isEqualTo(1);
     assertThat(errors.toString()).contains("cannot push", "--insecure").doesNotContain("\tat ");
     assertThat(registry.uploads()).isZero();
@@ -91,7 +91,7 @@ final class RegistryTest {
 
   @Test
   void missingArchive_pushesNothing() throws IOException {
-    Files.delete(folder.resolve("store-arm64.tar"));
+    Files.delete(directory.resolve("store-arm64.tar"));
     assertThat(push("--insecure")).isEqualTo(1);
     assertThat(errors.toString()).contains("store-arm64.tar does not exist");
     assertThat(registry.uploads()).isZero();
@@ -99,23 +99,23 @@ final class RegistryTest {
 
   /// The pom sets the variable.
   private void logIn(String login) throws IOException {
-    Folders.write(
+    Directories.write(
         Path.of(System.getenv("DOCKER_CONFIG"), "config.json"),
         "{\"auths\": {\"%s\": {\"auth\": \"%s\"}}}".formatted(registry.address(), login));
   }
 
   private void build(Image image, Platform platform, @Nullable ImageReference base)
       throws IOException {
-    var archive = new Archive(folder, image, platform, VERSION);
-    Folders.write(archive.root().resolve(image.toString()), platform.toString());
-    archive.write(base, true, Files.createTempDirectory(folder, "layers"));
+    var archive = new Archive(directory, image, platform, VERSION);
+    Directories.write(archive.root().resolve(image.toString()), platform.toString());
+    archive.write(base, true, Files.createTempDirectory(directory, "layers"));
   }
 
   private int push(String... more) {
-    var words = new ArrayList<>(List.of("--no-build", "--image=store", "--output=" + folder));
+    var words = new ArrayList<>(List.of("--no-build", "--image=store", "--output=" + directory));
     words.add("--push=" + registry.address() + "/team");
     words.addAll(List.of(more));
-    return Main.commandLine(folder, VERSION)
+    return Main.commandLine(directory, VERSION)
         .setErr(new PrintWriter(errors, true))
         .execute(words.toArray(String[]::new));
   }
@@ -125,8 +125,8 @@ final class RegistryTest {
   }
 
   private JsonNode manifestOf(String archive) throws IOException {
-    Path layout = Files.createTempDirectory(folder, archive);
-    TarExtractor.extract(folder.resolve(archive + ".tar"), layout);
+    Path layout = Files.createTempDirectory(directory, archive);
+    TarExtractor.extract(directory.resolve(archive + ".tar"), layout);
     String digest =
         JSON.readTree(layout.resolve("index.json").toFile()).at("/manifests/0/digest").asText();
     return JSON.readTree(layout.resolve("blobs/" + digest.replace(':', '/')).toFile());

@@ -58,7 +58,7 @@ final class TinyRegistry implements AutoCloseable {
     return Digests.computeDigest(new ByteArrayInputStream(content)).getDigest().toString();
   }
 
-  /// Clients try TLS first. A real registry refuses that at once; the JDK's server would wait.
+  /// Clients try TLS first. A real registry rejects that at once; the JDK's server would wait.
   private void accept() {
     try {
       while (true) {
@@ -111,7 +111,7 @@ final class TinyRegistry implements AutoCloseable {
   }
 
   private void serve(HttpExchange exchange, String path, byte[] body) throws IOException {
-    String folder = path.replaceFirst("(/blobs/|/manifests/).*", "$1");
+    String directory = path.replaceFirst("(/blobs/|/manifests/).*", "$1");
     switch (exchange.getRequestMethod()) {
       case "POST" -> {
         exchange.getResponseHeaders().set("Location", path + uploads.incrementAndGet());
@@ -125,7 +125,7 @@ final class TinyRegistry implements AutoCloseable {
       case "PUT" -> {
         byte[] content = path.contains("/uploads/") ? stored.getOrDefault(path, body) : body;
         stored.put(path, content);
-        stored.put(folder + digest(content), content);
+        stored.put(directory + digest(content), content);
         exchange.getResponseHeaders().set("Docker-Content-Digest", digest(content));
         send(exchange, 201, new byte[0]);
       }

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// How a Procfile is read, and which ones are refused.
+/// How a Procfile is read, and which ones are rejected.
 final class ProcfileTest {
 
   private static final String COMMAND = "node --name=a --advertise-client-urls http://h:1,http://i";
@@ -29,7 +29,7 @@ final class ProcfileTest {
   }
 
   @Test
-  void invalidFile_isRefusedWithTheReason() {
+  void invalidFile_isRejectedWithTheReason() {
     assertThatThrownBy(() -> read("# nothing")).hasMessageEndingWith("has no entries");
     assertThatThrownBy(() -> read("words")).hasMessageContaining("expected 'name: command'");
     assertThatThrownBy(() -> read("one: node")).hasMessageEndingWith("one has no --name");

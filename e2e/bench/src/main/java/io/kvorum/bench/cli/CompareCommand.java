@@ -32,7 +32,7 @@ public final class CompareCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     ComparisonResults results =
-        new ComparisonRun(systems.parse(), options, systems.dataFolder()).run();
+        new ComparisonRun(systems.parse(), options, systems.dataDirectory()).run();
     output.print(() -> ComparisonTable.text(results), () -> ComparisonTable.json(results));
     return results.failures().isEmpty() ? 0 : 1;
   }

@@ -47,7 +47,7 @@ public final class FaultsCommand implements Callable<Integer> {
       throw new IllegalStateException(
           client + " is missing; ./kvorum test --integration builds it");
     }
-    var comparison = new FaultComparison(systems.parse(), client, seconds, systems.dataFolder());
+    var comparison = new FaultComparison(systems.parse(), client, seconds, systems.dataDirectory());
     System.out.print(comparison.run(faults, sideBySide));
     return 0;
   }

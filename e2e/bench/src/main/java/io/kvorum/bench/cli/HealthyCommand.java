@@ -14,21 +14,21 @@ import picocli.CommandLine.Option;
 @Command(
     name = "healthy",
     description =
-        "Loads three healthy members. Fails if one counts as sick, or the leader changes.")
+        "Loads three healthy members. Fails if one counts as degraded, or the leader changes.")
 public final class HealthyCommand implements Callable<Integer> {
 
   @Option(names = "--minutes", description = "Length of the load.")
   double minutes = 60;
 
   @Option(names = "--dir", description = "Directory for data and logs, from the project's root.")
-  Path folder = Path.of("target/bench");
+  Path directory = Path.of("target/bench");
 
   @Override
   public Integer call() throws IOException {
     if (minutes <= 0) {
       throw new IllegalArgumentException("--minutes must be above 0");
     }
-    Path base = SystemUnderTest.projectRoot().resolve(folder);
+    Path base = SystemUnderTest.projectRoot().resolve(directory);
     try (var cluster = new BenchCluster(SystemUnderTest.parse("kvorum"), 3, base)) {
       try {
         new HealthyLoad(cluster).run(LoadPlan.seconds(minutes * 60));

@@ -90,7 +90,7 @@ public final class KubernetesCommand implements Callable<Integer> {
     for (int size : endpoints.isEmpty() ? members : members.subList(0, 1)) {
       KubernetesTable table =
           endpoints.isEmpty()
-              ? run.onSystems(systems.parse(), size, systems.dataFolder())
+              ? run.onSystems(systems.parse(), size, systems.dataDirectory())
               : run.onEndpoints(endpoints.stream().map(Connections::endpoint).toList(), security);
       output.print(table::text, table::json);
       isSound &= table.isSound();

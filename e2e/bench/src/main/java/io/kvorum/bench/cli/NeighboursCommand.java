@@ -55,7 +55,7 @@ public final class NeighboursCommand implements Callable<Integer> {
         new BenchCluster(
             new SystemUnderTest("neighbours", command, false),
             members,
-            new SystemsOptions().dataFolder())) {
+            new SystemsOptions().dataDirectory())) {
       return NeighboursRun.run(cluster, floods, LoadPlan.seconds(seconds)) ? 0 : 1;
     }
   }

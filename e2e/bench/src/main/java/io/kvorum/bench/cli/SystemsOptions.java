@@ -18,15 +18,15 @@ final class SystemsOptions {
   List<String> systems = List.of();
 
   @Option(names = "--dir", description = "Directory for the clusters' data. Default: target/bench.")
-  @Nullable Path folder;
+  @Nullable Path directory;
 
   List<SystemUnderTest> parse() {
     return systems.stream().map(SystemUnderTest::parse).toList();
   }
 
-  Path dataFolder() {
-    return folder != null
-        ? folder.toAbsolutePath()
+  Path dataDirectory() {
+    return directory != null
+        ? directory.toAbsolutePath()
         : SystemUnderTest.projectRoot().resolve("target/bench");
   }
 }

@@ -72,12 +72,12 @@ public final class WorkloadsCommand implements Callable<Integer> {
                 .mapToObj(number -> WorkloadDraw.draw(seed, number))
                 .toList()
             : chosen.stream().map(this::workload).toList();
-    Path folder = Files.createDirectories(systems.dataFolder());
+    Path directory = Files.createDirectories(systems.dataDirectory());
     var settings =
         new WorkloadComparison.Settings(
-            Workload.quantity(memory), warmUpWorkloads, attempts, folder);
+            Workload.quantity(memory), warmUpWorkloads, attempts, directory);
     try (Writer lines =
-        Files.newBufferedWriter(json != null ? json : folder.resolve("workloads.jsonl"))) {
+        Files.newBufferedWriter(json != null ? json : directory.resolve("workloads.jsonl"))) {
       Ranking ranking = new WorkloadComparison(systems.parse(), settings, lines).run(workloads);
       System.out.print(
           ranking.text("./kvorum bench workloads --memory %s --seed %d".formatted(memory, seed)));

@@ -22,11 +22,11 @@ final class BenchCertificates {
   private static final String MEMBER = "member";
   private static final String CLIENT = "client";
 
-  private final Path folder;
+  private final Path directory;
 
-  /// Writes the files into a folder.
-  BenchCertificates(Path folder) {
-    this.folder = folder;
+  /// Writes the files into a directory.
+  BenchCertificates(Path directory) {
+    this.directory = directory;
     try {
       KeyPair keys = CertificateIssuer.newKeys();
       CertificateIssuer.Subject authority = subject(CA, keys);
@@ -35,7 +35,7 @@ final class BenchCertificates {
       issue(issuer, MEMBER, List.of("127.0.0.1"));
       issue(issuer, CLIENT, List.of());
     } catch (GeneralSecurityException | IOException e) {
-      throw new IllegalStateException("cannot write certificates to " + folder + ": " + e, e);
+      throw new IllegalStateException("cannot write certificates to " + directory + ": " + e, e);
     }
   }
 
@@ -74,10 +74,10 @@ final class BenchCertificates {
   }
 
   private Path certificate(String name) {
-    return folder.resolve(name + ".crt");
+    return directory.resolve(name + ".crt");
   }
 
   private Path key(String name) {
-    return folder.resolve(name + ".key");
+    return directory.resolve(name + ".key");
   }
 }

@@ -74,7 +74,7 @@ public final class BenchCluster implements AutoCloseable {
 
   private final SystemUnderTest system;
   private final IntFunction<List<String>> commandPrefix;
-  private final Path folder;
+  private final Path directory;
   private final Optional<BenchCertificates> certificates;
   private final SecurityOptions security;
   private final List<String> peers = new ArrayList<>();
@@ -96,13 +96,13 @@ public final class BenchCluster implements AutoCloseable {
     this.commandPrefix = commandPrefix;
     this.system = system;
     try {
-      folder = Files.createTempDirectory(Files.createDirectories(base), system.name() + "-");
+      directory = Files.createTempDirectory(Files.createDirectories(base), system.name() + "-");
     } catch (IOException e) {
       throw new UncheckedIOException("cannot create a directory in " + base, e);
     }
     Runtime.getRuntime().addShutdownHook(hook);
     try {
-      certificates = system.tls() ? Optional.of(new BenchCertificates(folder)) : Optional.empty();
+      certificates = system.tls() ? Optional.of(new BenchCertificates(directory)) : Optional.empty();
       security = certificates.map(BenchCertificates::client).orElseGet(SecurityOptions::new);
       IntStream.range(0, size).forEach(_ -> peers.add(system.peerUrl(freePort())));
       long begun = System.nanoTime();
@@ -141,7 +141,7 @@ public final class BenchCluster implements AutoCloseable {
     command.addAll(
         List.of(
             "--name=m" + number,
-            "--data-dir=" + folder.resolve("m" + number),
+            "--data-dir=" + directory.resolve("m" + number),
             "--listen-client-urls=" + system.clientUrl(endpoint),
             "--advertise-client-urls=" + system.clientUrl(endpoint),
             "--listen-peer-urls=" + peers.get(number),
@@ -153,7 +153,7 @@ public final class BenchCluster implements AutoCloseable {
     // Of two quotas, the last counts.
     system.command().stream().filter(word -> word.startsWith("--quota")).forEach(command::add);
     certificates.ifPresent(files -> command.addAll(files.memberFlags()));
-    members.add(new ServerProcess(command, folder.resolve("m" + number + ".out")));
+    members.add(new ServerProcess(command, directory.resolve("m" + number + ".out")));
     endpoints.add(endpoint);
   }
 
@@ -195,7 +195,7 @@ public final class BenchCluster implements AutoCloseable {
 
   /// Saves a snapshot of the first member with `etcdctl`. Returns the seconds that it took.
   public double saveSnapshot() {
-    var command = new ArrayList<>(List.of("etcdctl", "snapshot", "save", folder + "/snapshot.db"));
+    var command = new ArrayList<>(List.of("etcdctl", "snapshot", "save", directory + "/snapshot.db"));
     command.add("--endpoints=" + system.clientUrl(endpoints.getFirst()));
     certificates.ifPresent(files -> command.addAll(files.etcdctlFlags()));
     return secondsToRun(command);
@@ -204,25 +204,25 @@ public final class BenchCluster implements AutoCloseable {
   /// Restores that snapshot in place of the only member, which has stopped. Returns the seconds
   /// until it has answered a linearizable read.
   public double restoreSnapshot() {
-    delete(folder.resolve("m0"));
+    delete(directory.resolve("m0"));
     var command = new ArrayList<>(system.restoringTool());
     command.addAll(
         List.of(
             "snapshot",
             "restore",
-            folder + "/snapshot.db",
+            directory + "/snapshot.db",
             "--name=m0",
-            "--data-dir=" + folder.resolve("m0"),
+            "--data-dir=" + directory.resolve("m0"),
             "--initial-cluster=m0=" + peers.getFirst(),
             "--initial-advertise-peer-urls=" + peers.getFirst()));
     double seconds = secondsToRun(command) + restart(0);
-    delete(folder.resolve("snapshot.db"));
+    delete(directory.resolve("snapshot.db"));
     return seconds;
   }
 
   private double secondsToRun(List<String> command) {
     long begun = System.nanoTime();
-    var tool = new ServerProcess(command, folder.resolve("tool.out"));
+    var tool = new ServerProcess(command, directory.resolve("tool.out"));
     if (tool.awaitExit() != 0) {
       throw tool.failure(String.join(" ", command) + " failed");
     }
@@ -238,7 +238,7 @@ public final class BenchCluster implements AutoCloseable {
     peers.add(system.peerUrl(freePort()));
     var request =
         MemberAddRequest.newBuilder().addPeerURLs(peers.getLast()).setIsLearner(true).build();
-    // A cluster refuses new members until its own have been connected for a few seconds.
+    // A cluster rejects new members until its own have been connected for a few seconds.
     long begun =
         await(
             leader,
@@ -423,7 +423,7 @@ public final class BenchCluster implements AutoCloseable {
 
   /// The size of all members' files.
   public long diskBytes() {
-    return size(folder.toFile());
+    return size(directory.toFile());
   }
 
   /// A file that has just been deleted counts as empty.
@@ -475,16 +475,16 @@ public final class BenchCluster implements AutoCloseable {
     }
     removed = true;
     members.forEach(ServerProcess::kill);
-    delete(folder);
+    delete(directory);
   }
 
-  private static void delete(Path folder) {
-    try (Stream<Path> files = Files.walk(folder)) {
+  private static void delete(Path directory) {
+    try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);
       }
     } catch (IOException e) {
-      System.err.println("bench: cannot remove " + folder + ": " + e.getMessage());
+      System.err.println("bench: cannot remove " + directory + ": " + e.getMessage());
     }
   }
 }

@@ -11,17 +11,17 @@ public final class MemoryGroup implements AutoCloseable {
 
   private static final Path MOUNT = Path.of("/sys/fs/cgroup");
 
-  private final Path folder;
+  private final Path directory;
 
   public MemoryGroup(long bytes) {
     try {
-      folder = Files.createTempDirectory(parent(), "kvorum-bench-");
+      directory = Files.createTempDirectory(parent(), "kvorum-bench-");
       // After a signal, this runs when the shutdown hooks have killed the member.
-      folder.toFile().deleteOnExit();
-      boolean unified = Files.exists(folder.resolve("memory.max"));
+      directory.toFile().deleteOnExit();
+      boolean unified = Files.exists(directory.resolve("memory.max"));
       Files.writeString(
-          folder.resolve(unified ? "memory.max" : "memory.limit_in_bytes"), Long.toString(bytes));
-      Path swap = folder.resolve(unified ? "memory.swap.max" : "memory.swappiness");
+          directory.resolve(unified ? "memory.max" : "memory.limit_in_bytes"), Long.toString(bytes));
+      Path swap = directory.resolve(unified ? "memory.swap.max" : "memory.swappiness");
       if (Files.exists(swap)) {
         Files.writeString(swap, "0");
       }
@@ -53,11 +53,11 @@ public final class MemoryGroup implements AutoCloseable {
 
   /// The words that run the command after them in this group.
   public List<String> commandPrefix() {
-    return List.of("sh", "-c", "echo $$ >\"$0\" && exec \"$@\"", folder + "/cgroup.procs");
+    return List.of("sh", "-c", "echo $$ >\"$0\" && exec \"$@\"", directory + "/cgroup.procs");
   }
 
   @Override
   public void close() {
-    boolean _ = folder.toFile().delete();
+    boolean _ = directory.toFile().delete();
   }
 }

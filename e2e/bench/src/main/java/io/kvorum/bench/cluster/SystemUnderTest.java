@@ -42,7 +42,7 @@ public record SystemUnderTest(String name, List<String> command, boolean tls) {
     Path beside = Path.of(command.getFirst()).getParent();
     return List.of(
         Stream.of((beside == null ? System.getenv("PATH") : beside.toString()).split(":", -1))
-            .map(folder -> Path.of(folder, "etcdutl"))
+            .map(directory -> Path.of(directory, "etcdutl"))
             .filter(Files::isExecutable)
             .map(Path::toString)
             .findFirst()

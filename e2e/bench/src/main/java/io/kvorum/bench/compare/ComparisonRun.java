@@ -24,15 +24,15 @@ public final class ComparisonRun {
 
   private final List<SystemUnderTest> systems;
   private final ComparisonOptions options;
-  private final Path folder;
+  private final Path directory;
   private final List<Scenario> scenarios = new ArrayList<>();
   private final ComparisonResults results;
 
-  public ComparisonRun(List<SystemUnderTest> systems, ComparisonOptions options, Path folder) {
+  public ComparisonRun(List<SystemUnderTest> systems, ComparisonOptions options, Path directory) {
     options.check();
     this.systems = systems.stream().map(each -> options.tls ? each.withTls() : each).toList();
     this.options = options;
-    this.folder = folder;
+    this.directory = directory;
     this.results =
         new ComparisonResults(this.systems.stream().map(ComparisonResults.Contender::of).toList());
     plan(Kind.START, options.members, RestartCases::start);
@@ -79,7 +79,7 @@ public final class ComparisonRun {
   /// Otherwise the first system would pay for the compilation of the load generator.
   private void warmUpGenerator() {
     ProgressLine.say("warming up the load generator");
-    var discarded = new ComparisonTurn(systems.getFirst(), 1, options, folder, (_, _) -> {});
+    var discarded = new ComparisonTurn(systems.getFirst(), 1, options, directory, (_, _) -> {});
     try (var cluster = discarded.start()) {
       RequestCases.settle(cluster, options);
     }
@@ -98,7 +98,7 @@ public final class ComparisonRun {
               system,
               scenario.members,
               options,
-              folder,
+              directory,
               (what, figures) -> add(what, contender, figures)));
     } catch (IllegalStateException | StatusRuntimeException | UncheckedIOException e) {
       ProgressLine.say("failed: " + e.getMessage());

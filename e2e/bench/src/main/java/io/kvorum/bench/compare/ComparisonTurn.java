@@ -17,11 +17,11 @@ record ComparisonTurn(
     SystemUnderTest system,
     int members,
     ComparisonOptions options,
-    Path folder,
+    Path directory,
     BiConsumer<BenchCase, Map<BenchMetric, Double>> results) {
 
   BenchCluster start() {
-    return new BenchCluster(system, members, folder);
+    return new BenchCluster(system, members, directory);
   }
 
   void add(String name, Map<BenchMetric, Double> figures) {

@@ -35,7 +35,7 @@ final class IdleCase {
             new BenchCluster(
                 turn.system().withPeerTls(),
                 turn.members(),
-                turn.folder(),
+                turn.directory(),
                 _ -> List.of("env", warmUp));
         var operator = new Connections(cluster.endpoints(), turn.members(), cluster.security())) {
       cluster.awaitReady();

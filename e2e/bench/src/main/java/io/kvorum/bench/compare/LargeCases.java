@@ -70,7 +70,7 @@ final class LargeCases {
   /// thousands of such transactions in memory.
   static void life(ComparisonTurn turn) {
     List<String> prefix = BenchCluster.sizedFor(LARGE_MEMORY_BYTES);
-    try (var cluster = new BenchCluster(turn.system(), 1, turn.folder(), _ -> prefix)) {
+    try (var cluster = new BenchCluster(turn.system(), 1, turn.directory(), _ -> prefix)) {
       try (var connections = cluster.connectToLeader(1)) {
         var store = new LargeCases(turn, cluster, connections, turn.options().largeObjects);
         store.measure("load in transactions of 100", () -> store.put(store.objects, 100, n -> n));
@@ -90,7 +90,7 @@ final class LargeCases {
   /// Updates of random objects on a [CloudDisk], with data of five times the memory limit.
   static void cloudDisk(ComparisonTurn turn) {
     long memory = (long) turn.options().diskMemoryMebibytes << 20;
-    try (var disk = new CloudDisk(turn.folder());
+    try (var disk = new CloudDisk(turn.directory());
         var group = new MemoryGroup(memory)) {
       var prefix = new ArrayList<>(group.commandPrefix());
       prefix.addAll(BenchCluster.sizedFor(memory));

@@ -42,7 +42,7 @@ final class RestartCases {
     var rates = new TreeMap<Integer, List<Double>>();
     var plan = LoadPlan.during(FIRST_CLIENTS, turn.options().warmUp());
     for (int trial = 0; trial < turn.options().trials; trial++) {
-      try (var cluster = new BenchCluster(system, turn.members(), turn.folder());
+      try (var cluster = new BenchCluster(system, turn.members(), turn.directory());
           var open =
               new Connections(
                   cluster.endpoints().subList(0, 1), FIRST_CLIENTS, cluster.security())) {

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.stream.IntStream;
 
 /// One address for three members, made as kube-proxy makes it. NAT gives each new connection to a
-/// random ready member, and leaves established ones alone. With no ready member it is refused.
+/// random ready member, and leaves established ones alone. With no ready member it is rejected.
 final class ClientService implements AutoCloseable {
 
   // The readiness probe that the operator gives a member.

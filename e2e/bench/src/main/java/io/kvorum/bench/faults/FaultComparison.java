@@ -18,9 +18,9 @@ import java.util.stream.Gatherers;
 /// Gives each fault a new cluster of each system. It hits a follower, and then the leader.
 ///
 /// @param seconds how long each fault lasts
-/// @param folder gets the clusters' data, and keeps the logs
+/// @param directory gets the clusters' data, and keeps the logs
 public record FaultComparison(
-    List<SystemUnderTest> systems, Path goClient, int seconds, Path folder) {
+    List<SystemUnderTest> systems, Path goClient, int seconds, Path directory) {
 
   /// Before a fault each member serves a client this long, so that no first call is measured.
   private static final int WARM_UP_SECONDS = 3;
@@ -38,7 +38,7 @@ public record FaultComparison(
       var trials = new ArrayList<Callable<List<Result>>>();
       for (Fault fault : batch) {
         for (SystemUnderTest system : systems) {
-          var cluster = new BenchCluster(system, 3, folder, Firewall::commandPrefix);
+          var cluster = new BenchCluster(system, 3, directory, Firewall::commandPrefix);
           trials.add(() -> measureRoles(cluster, fault, system.name() + "-" + fault));
         }
       }
@@ -57,7 +57,7 @@ public record FaultComparison(
     try {
       return List.of(measure(cluster, fault, name, false), measure(cluster, fault, name, true));
     } finally {
-      cluster.saveLogs(folder.resolve(name));
+      cluster.saveLogs(directory.resolve(name));
       cluster.close();
     }
   }
@@ -65,11 +65,11 @@ public record FaultComparison(
   private Result measure(BenchCluster cluster, Fault fault, String name, boolean onLeader)
       throws IOException, InterruptedException {
     cluster.awaitReady();
-    warmUp(cluster, folder.resolve(name + "-warm-up.log"));
+    warmUp(cluster, directory.resolve(name + "-warm-up.log"));
     int victim = (cluster.indexOfLeader() + (onLeader ? 0 : 1)) % 3;
     String role = onLeader ? "leader" : "follower";
     String address = cluster.endpoints().get(victim).authority();
-    Path log = folder.resolve(name + "-" + role);
+    Path log = directory.resolve(name + "-" + role);
     try (var service = new ClientService(cluster, victim);
         var client = new GoClient(goClient, service.address(), Path.of(log + "-service.log"));
         var direct = new GoClient(goClient, address, Path.of(log + "-direct.log"))) {

@@ -36,7 +36,7 @@ public record KubernetesRun(
   private static final long MEMORY_BYTES = 4L << 30;
 
   /// Runs on a new cluster of each system in turn, with TLS.
-  public KubernetesTable onSystems(List<SystemUnderTest> systems, int members, Path folder) {
+  public KubernetesTable onSystems(List<SystemUnderTest> systems, int members, Path directory) {
     List<String> versions = systems.stream().map(SystemUnderTest::version).toList();
     var all = new ArrayList<SystemTrials>();
     for (int i = 0; i < systems.size(); i++) {
@@ -45,7 +45,7 @@ public record KubernetesRun(
           "%s, %d member%s with TLS".formatted(versions.get(i), members, members == 1 ? "" : "s");
       ProgressLine.say(system.name() + ": " + description);
       try (var cluster =
-          new BenchCluster(system, members, folder, _ -> BenchCluster.sizedFor(MEMORY_BYTES))) {
+          new BenchCluster(system, members, directory, _ -> BenchCluster.sizedFor(MEMORY_BYTES))) {
         all.add(
             new TrialSeries(this, cluster.endpoints(), cluster.security(), Optional.of(cluster))
                 .run(system.name(), description));

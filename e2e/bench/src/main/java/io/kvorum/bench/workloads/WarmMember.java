@@ -67,7 +67,7 @@ final class WarmMember implements AutoCloseable {
     if (cluster != null) {
       return cluster;
     }
-    var started = new BenchCluster(system, 1, settings.folder());
+    var started = new BenchCluster(system, 1, settings.directory());
     cluster = started;
     if (kvorum) {
       warmUp(started);

@@ -12,7 +12,7 @@ import java.util.List;
 public final class WorkloadComparison {
 
   /// What applies to all systems. A `memoryBytes` of 0 is no limit.
-  public record Settings(long memoryBytes, int warmUpWorkloads, int attempts, Path folder) {}
+  public record Settings(long memoryBytes, int warmUpWorkloads, int attempts, Path directory) {}
 
   private final List<SystemUnderTest> systems;
   private final Settings settings;

@@ -42,7 +42,7 @@ class CompareCommandIT {
   /// Kvorum takes part in every kind in a soak. The gate runs this before Kvorum is assembled.
   private static final String SYSTEMS = Effort.wanted() == Effort.GATE ? ETCD : ETCD + ",kvorum";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private JsonNode compare(String... arguments) throws Exception {
     return compare(0, arguments);
@@ -53,7 +53,7 @@ class CompareCommandIT {
     LibraryLogging.quiet();
     var all = new ArrayList<>(SHORT);
     all.addAll(List.of(arguments));
-    all.add("--dir=" + folder);
+    all.add("--dir=" + directory);
     var text = new ByteArrayOutputStream();
     PrintStream out = System.out;
     System.setOut(new PrintStream(text, true, StandardCharsets.UTF_8));
@@ -66,7 +66,7 @@ class CompareCommandIT {
     } finally {
       System.setOut(out);
     }
-    try (Stream<Path> left = Files.list(folder)) {
+    try (Stream<Path> left = Files.list(directory)) {
       assertThat(left).isEmpty();
     }
     return new ObjectMapper().readTree(text.toString(StandardCharsets.UTF_8));

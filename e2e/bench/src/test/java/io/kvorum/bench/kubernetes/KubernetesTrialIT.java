@@ -26,7 +26,7 @@ class KubernetesTrialIT {
   private static final long TIMEOUT_SECONDS = 120;
   private static final ObjectPopulation population = new ObjectPopulation();
 
-  @TempDir private static Path sharedFolder;
+  @TempDir private static Path sharedDirectory;
   @AutoClose private static BenchCluster cluster;
 
   @BeforeAll
@@ -35,7 +35,7 @@ class KubernetesTrialIT {
     LibraryLogging.quiet();
     cluster =
         new BenchCluster(
-            SystemUnderTest.parse("etcd=" + Program.tools().resolve("etcd")), 1, sharedFolder);
+            SystemUnderTest.parse("etcd=" + Program.tools().resolve("etcd")), 1, sharedDirectory);
     try (Connections connections = cluster.connectToLeader(1)) {
       population.add(NODES, connections);
     }
@@ -94,7 +94,7 @@ class KubernetesTrialIT {
   }
 
   @Test
-  void storeWithKeysIsRefused() {
+  void storeWithKeysIsRejected() {
     var run =
         new KubernetesRun(
             NODES, false, Duration.ZERO, Duration.ofSeconds(1), Duration.ofSeconds(1));
@@ -103,17 +103,17 @@ class KubernetesTrialIT {
   }
 
   @Test
-  void runStartsThreeMembersAndReportsTheirTrial(@TempDir Path folder) {
+  void runStartsThreeMembersAndReportsTheirTrial(@TempDir Path directory) {
     var run =
         new KubernetesRun(10, false, Duration.ZERO, Duration.ofMillis(200), Duration.ofSeconds(1));
 
     KubernetesTable table =
         run.onSystems(
-            List.of(SystemUnderTest.parse("etcd=" + Program.tools().resolve("etcd"))), 3, folder);
+            List.of(SystemUnderTest.parse("etcd=" + Program.tools().resolve("etcd"))), 3, directory);
 
     assertThat(table.json().at("/systems/0/trials/0/residentMegabytes").asDouble())
         .as(table.text())
         .isPositive();
-    assertThat(folder).isEmptyDirectory();
+    assertThat(directory).isEmptyDirectory();
   }
 }

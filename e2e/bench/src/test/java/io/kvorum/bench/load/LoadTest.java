@@ -33,7 +33,7 @@ class LoadTest {
 
   private final Map<ByteString, ByteString> store = new ConcurrentHashMap<>();
   private final AtomicInteger puts = new AtomicInteger();
-  private volatile boolean refusing;
+  private volatile boolean rejecting;
 
   @SuppressWarnings("NullAway.Init")
   private Server server;
@@ -53,7 +53,7 @@ class LoadTest {
   private final class Kv extends KVGrpc.KVImplBase {
     @Override
     public void put(PutRequest request, StreamObserver<PutResponse> observer) {
-      if (refusing) {
+      if (rejecting) {
         observer.onError(Status.RESOURCE_EXHAUSTED.withDescription("too many").asException());
         return;
       }
@@ -114,8 +114,8 @@ class LoadTest {
   }
 
   @Test
-  void refusedRequestsAreCountedByStatus() {
-    refusing = true;
+  void rejectedRequestsAreCountedByStatus() {
+    rejecting = true;
 
     LoadResult outcome = run(RequestTemplate.put(TEN_KEYS, 8), LoadPlan.of(2, 6));
 

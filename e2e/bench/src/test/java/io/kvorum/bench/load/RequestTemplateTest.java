@@ -53,7 +53,7 @@ class RequestTemplateTest {
   }
 
   @Test
-  void moreKeysThanThereAreAreRefused() {
+  void moreKeysThanThereAreAreRejected() {
     assertThatThrownBy(() -> RequestTemplate.putTxn(TEN_KEYS, 11, 5))
         .hasMessage("--key-space-size is 10; each request needs 11 distinct keys");
     assertThatThrownBy(() -> RequestTemplate.stampedPut(TEN_KEYS, 7, _ -> {}))

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 class WorkloadComparisonIT {
 
   @Test
-  void twoEtcdsAnswerAlike(@TempDir Path folder) throws Exception {
+  void twoEtcdsAnswerAlike(@TempDir Path directory) throws Exception {
     Program.needs("etcd");
     LibraryLogging.quiet();
     String reads = Step.reads().stream().map(Workload::word).collect(Collectors.joining(","));
@@ -27,7 +27,7 @@ class WorkloadComparisonIT {
                 + reads
                 + ",renew,time-to-live,revoke keys=9 value=50 batch=2 clients=3 leases=2 mbits=100 previous");
     var etcd = SystemUnderTest.parse("etcd");
-    var settings = new WorkloadComparison.Settings(0, 0, 1, folder);
+    var settings = new WorkloadComparison.Settings(0, 0, 1, directory);
     var json = new StringWriter();
 
     Ranking ranking =
@@ -35,6 +35,6 @@ class WorkloadComparisonIT {
 
     assertThat(json.toString()).hasLineCount(1).doesNotContain("failure").contains("\"clean\"");
     assertThat(ranking.lastSystemServedAll()).isTrue();
-    assertThat(folder).isEmptyDirectory();
+    assertThat(directory).isEmptyDirectory();
   }
 }

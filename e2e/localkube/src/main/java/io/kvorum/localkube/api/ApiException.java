@@ -2,7 +2,7 @@ package io.kvorum.localkube.api;
 
 import java.io.IOException;
 
-/// The API server refused a request, or did not answer it.
+/// The API server rejected a request, or did not answer it.
 public final class ApiException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;

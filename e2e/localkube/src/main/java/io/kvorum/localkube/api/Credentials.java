@@ -27,7 +27,7 @@ import javax.security.auth.x500.X500Principal;
 /// The control plane, its store, the kubelet and the administrator are all the same user of the
 /// machine, so they share one certificate. It keeps the machine's other users out. Pods get tokens
 /// with the rights of their service accounts.
-public record Credentials(Path folder) {
+public record Credentials(Path directory) {
 
   private static final String NAME = "kvorum";
   private static final Duration LIFETIME = Duration.ofDays(3650);
@@ -36,15 +36,15 @@ public record Credentials(Path folder) {
   private static final Duration BACKDATED = Duration.ofDays(1);
 
   public Path authority() {
-    return folder.resolve("ca.crt");
+    return directory.resolve("ca.crt");
   }
 
   public Path certificate() {
-    return folder.resolve("admin.crt");
+    return directory.resolve("admin.crt");
   }
 
   public Path key() {
-    return folder.resolve("admin.key");
+    return directory.resolve("admin.key");
   }
 
   /// Creates the files for servers at this address, unless they exist.
@@ -61,7 +61,7 @@ public record Credentials(Path folder) {
       write(certificate(), issuer.leaf(subject(admin, keys.getPublic()), List.of(address)));
       write(key(), Pem.text("PRIVATE KEY", keys.getPrivate().getEncoded()));
     } catch (GeneralSecurityException e) {
-      throw new IOException("cannot create the certificates in " + folder + ": " + e, e);
+      throw new IOException("cannot create the certificates in " + directory + ": " + e, e);
     }
   }
 
@@ -86,7 +86,7 @@ public record Credentials(Path folder) {
       context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
       return context;
     } catch (GeneralSecurityException e) {
-      throw new IOException("cannot use the certificates in " + folder + ": " + e, e);
+      throw new IOException("cannot use the certificates in " + directory + ": " + e, e);
     }
   }
 

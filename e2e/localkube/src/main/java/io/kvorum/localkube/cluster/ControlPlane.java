@@ -50,16 +50,16 @@ final class ControlPlane implements AutoCloseable {
       rules: [{level: Metadata, userGroups: ["system:serviceaccounts"]}]
       """;
 
-  private final StateDir folder;
+  private final StateDir directory;
   private final Credentials credentials;
   private final Addresses addresses;
   private final Processes processes;
   private final Map<String, Process> running = new LinkedHashMap<>();
   private volatile boolean serving;
 
-  ControlPlane(StateDir folder, Addresses addresses, Processes processes) {
-    this.folder = folder;
-    this.credentials = folder.credentials();
+  ControlPlane(StateDir directory, Addresses addresses, Processes processes) {
+    this.directory = directory;
+    this.credentials = directory.credentials();
     this.addresses = addresses;
     this.processes = processes;
   }
@@ -75,7 +75,7 @@ final class ControlPlane implements AutoCloseable {
   /// Starts the four programs. The API server is ready when this returns.
   void start(KubernetesPrograms programs, Path launcher, ApiClient client)
       throws IOException, InterruptedException {
-    Files.writeString(folder.server("audit.yaml"), AUDIT_POLICY);
+    Files.writeString(directory.server("audit.yaml"), AUDIT_POLICY);
     // This store is never busy for long enough to repay the optimizing compiler.
     run("store", store(launcher), Processes.launcherEnvironment("-XX:TieredStopAtLevel=1"));
     // The API server exits if it cannot reach its store in 20 seconds.
@@ -89,7 +89,7 @@ final class ControlPlane implements AutoCloseable {
 
   private List<String> store(Path launcher) {
     var command = new ArrayList<>(List.of(launcher.toString(), "node", "--name=kubernetes"));
-    command.add("--data-dir=" + folder.server("store"));
+    command.add("--data-dir=" + directory.server("store"));
     command.add("--listen-client-urls=" + url(STORE_PORT));
     command.add("--advertise-client-urls=" + url(STORE_PORT));
     command.add("--listen-peer-urls=" + url(STORE_PEER_PORT));
@@ -126,8 +126,8 @@ final class ControlPlane implements AutoCloseable {
         "--service-account-signing-key-file=" + credentials.key(),
         "--authorization-mode=RBAC",
         "--enable-priority-and-fairness=false",
-        "--audit-policy-file=" + folder.server("audit.yaml"),
-        "--audit-log-path=" + folder.logs().resolve("audit.log"),
+        "--audit-policy-file=" + directory.server("audit.yaml"),
+        "--audit-log-path=" + directory.logs().resolve("audit.log"),
         "--audit-log-maxsize=100",
         "--audit-log-maxbackup=1");
   }
@@ -137,7 +137,7 @@ final class ControlPlane implements AutoCloseable {
         "--controllers=" + CONTROLLERS,
         "--root-ca-file=" + credentials.authority(),
         // It would create a directory below /usr.
-        "--flex-volume-plugin-dir=" + folder.server("plugins"),
+        "--flex-volume-plugin-dir=" + directory.server("plugins"),
         // The nodes send no heartbeats. They report by themselves when they are lost.
         "--node-monitor-grace-period=87600h",
         "--node-monitor-period=1s",
@@ -147,7 +147,7 @@ final class ControlPlane implements AutoCloseable {
   /// Adds the flags of a client of the API server that runs only once and serves nothing.
   private List<String> component(List<String> flags) {
     var all = new ArrayList<>(flags);
-    all.add("--kubeconfig=" + folder.kubeconfig());
+    all.add("--kubeconfig=" + directory.kubeconfig());
     all.addAll(List.of("--leader-elect=false", "--secure-port=0"));
     all.addAll(List.of("--kube-api-qps=200", "--kube-api-burst=400"));
     return all;
@@ -170,7 +170,7 @@ final class ControlPlane implements AutoCloseable {
   }
 
   private Path log(String name) {
-    return folder.logs().resolve(name + ".log");
+    return directory.logs().resolve(name + ".log");
   }
 
   private void maybeReportExit(String name, Process process) {

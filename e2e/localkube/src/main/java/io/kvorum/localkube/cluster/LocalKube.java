@@ -25,9 +25,9 @@ public final class LocalKube implements AutoCloseable {
 
   public static final int DEFAULT_NODES = 5;
 
-  private final StateDir folder;
+  private final StateDir directory;
   private final KubernetesPrograms programs;
-  private final FolderLock lock;
+  private final DirectoryLock lock;
   private final Processes processes;
   private final Addresses addresses;
   private final ControlPlane controlPlane;
@@ -35,35 +35,35 @@ public final class LocalKube implements AutoCloseable {
   private final Kubelet kubelet;
 
   /// Starts the cluster. The API is serving when this returns.
-  public LocalKube(Path stateFolder, KubernetesPrograms programs, int nodes, boolean warmsUp)
+  public LocalKube(Path stateDirectory, KubernetesPrograms programs, int nodes, boolean warmsUp)
       throws IOException, InterruptedException {
     Path launcher = StateOption.root().resolve("kvorum");
-    this.folder = StateDir.open(stateFolder);
+    this.directory = StateDir.open(stateDirectory);
     this.programs = programs;
-    this.lock = FolderLock.take(folder.pid());
-    this.processes = new Processes(folder.root());
+    this.lock = DirectoryLock.take(directory.pid());
+    this.processes = new Processes(directory.root());
     processes.killOrphans();
-    this.addresses = new Addresses(folder.server("addresses"), new SplittableRandom());
-    this.controlPlane = new ControlPlane(folder, addresses, processes);
-    Credentials credentials = folder.credentials();
+    this.addresses = new Addresses(directory.server("addresses"), new SplittableRandom());
+    this.controlPlane = new ControlPlane(directory, addresses, processes);
+    Credentials credentials = directory.credentials();
     credentials.issueIfAbsent(addresses.controlPlane());
-    credentials.writeKubeconfig(folder.kubeconfig(), controlPlane.url());
+    credentials.writeKubeconfig(directory.kubeconfig(), controlPlane.url());
     writeEnvironment();
-    this.api = folder.connect();
+    this.api = directory.connect();
     controlPlane.start(programs, launcher, api);
     this.kubelet =
         new Kubelet(
             api,
             credentials.tls(),
             new Kubelet.Machine(
-                new ImageCatalogue(launcher), addresses, processes, folder.root(), warmsUp),
+                new ImageCatalogue(launcher), addresses, processes, directory.root(), warmsUp),
             IntStream.rangeClosed(1, nodes).mapToObj(i -> "node-" + i).toList());
   }
 
   private void writeEnvironment() throws IOException {
     Path plugin = StateOption.root().resolve("packaging", "kubectl");
     Files.writeString(
-        folder.environment(),
+        directory.environment(),
         """
         # Points a shell at this Kubernetes, and adds kubectl, helm and `kubectl kvorum` to its PATH.
         export KUBECONFIG=%s
@@ -72,10 +72,10 @@ public final class LocalKube implements AutoCloseable {
         export PATH=%s:%s:"$PATH"
         """
             .formatted(
-                quoted(folder.kubeconfig()),
-                quoted(folder.server("cache")),
-                quoted(folder.root()),
-                quoted(programs.folder()),
+                quoted(directory.kubeconfig()),
+                quoted(directory.server("cache")),
+                quoted(directory.root()),
+                quoted(programs.directory()),
                 quoted(plugin)));
   }
 
@@ -86,7 +86,7 @@ public final class LocalKube implements AutoCloseable {
 
   /// The shell command that makes kubectl and helm available, and points them at this cluster.
   public String shellLine() {
-    return "source " + quoted(folder.environment());
+    return "source " + quoted(directory.environment());
   }
 
   /// The API's address.
@@ -94,8 +94,8 @@ public final class LocalKube implements AutoCloseable {
     return controlPlane.url();
   }
 
-  public StateDir folder() {
-    return folder;
+  public StateDir directory() {
+    return directory;
   }
 
   public ApiClient api() {
@@ -109,13 +109,13 @@ public final class LocalKube implements AutoCloseable {
 
   /// Starts the console, and returns the log in which it prints its link.
   public Path startConsole() throws IOException {
-    Path log = folder.logs().resolve("console.log");
+    Path log = directory.logs().resolve("console.log");
     Files.deleteIfExists(log);
     List<String> command =
         List.of(
             StateOption.root().resolve("kvorum").toString(),
             "console",
-            "--kubeconfig=" + folder.kubeconfig());
+            "--kubeconfig=" + directory.kubeconfig());
     var _ = processes.start("console", command, Processes.launcherEnvironment(""), log);
     return log;
   }
@@ -125,8 +125,8 @@ public final class LocalKube implements AutoCloseable {
     var command = new ArrayList<String>();
     command.add(programs.of("kubectl").toString());
     command.addAll(List.of(arguments));
-    command.add("--kubeconfig=" + folder.kubeconfig());
-    command.add("--cache-dir=" + folder.server("cache"));
+    command.add("--kubeconfig=" + directory.kubeconfig());
+    command.add("--cache-dir=" + directory.server("cache"));
     command.add("--request-timeout=1m");
     Process kubectl =
         new ProcessBuilder(command).redirectOutput(ProcessBuilder.Redirect.DISCARD).start();

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 /// env             shell commands that set KUBECONFIG and PATH
 /// pid             the process that runs it
 /// server/         certificates, addresses, and the data of Kubernetes' store
-/// volumes/        persistent volumes, one folder each
+/// volumes/        persistent volumes, one directory each
 /// pods/           other volumes and hosts files of Pods
 /// logs/           output of the control plane, and of containers: namespace_pod_uid/container/restart.log
 /// pids/           one file for each running process
@@ -31,12 +31,12 @@ public record StateDir(Path root) {
 
   /// Creates the directory if needed, readable only by its owner.
   public static StateDir open(Path root) {
-    var folder = new StateDir(root.toAbsolutePath().normalize());
-    folder.make(folder.root);
+    var directory = new StateDir(root.toAbsolutePath().normalize());
+    directory.make(directory.root);
     for (String name : new String[] {"server", "volumes", "pods", "logs", "pids"}) {
-      folder.make(folder.root.resolve(name));
+      directory.make(directory.root.resolve(name));
     }
-    return folder;
+    return directory;
   }
 
   private void make(Path directory) {

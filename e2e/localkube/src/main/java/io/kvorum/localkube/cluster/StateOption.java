@@ -14,8 +14,8 @@ public final class StateOption {
           "State directory (default: $KVORUM_STATE_DIR, or .kvorum next to the launcher).")
   private @Nullable Path stateDir;
 
-  /// The folder, which may not exist yet.
-  public StateDir folder() {
+  /// The directory, which may not exist yet.
+  public StateDir directory() {
     Path chosen = stateDir;
     if (chosen == null) {
       String named = System.getenv("KVORUM_STATE_DIR");

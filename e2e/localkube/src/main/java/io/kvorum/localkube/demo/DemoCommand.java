@@ -40,11 +40,11 @@ public final class DemoCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     PrintWriter out = spec.commandLine().getOut();
     KubernetesPrograms programs = KubernetesPrograms.find(spec.commandLine().getErr()::println);
-    Path folder = Files.createTempDirectory("kvorum-demo");
+    Path directory = Files.createTempDirectory("kvorum-demo");
     out.println("starting Kubernetes");
-    var kubernetes = new LocalKube(folder, programs, LocalKube.DEFAULT_NODES, /* warmsUp= */ false);
+    var kubernetes = new LocalKube(directory, programs, LocalKube.DEFAULT_NODES, /* warmsUp= */ false);
     var closed = new AtomicBoolean();
-    Thread atExit = Thread.ofPlatform().unstarted(() -> leave(kubernetes, folder, closed));
+    Thread atExit = Thread.ofPlatform().unstarted(() -> leave(kubernetes, directory, closed));
     Runtime.getRuntime().addShutdownHook(atExit);
     try {
       out.println(kubernetes.shellLine() + "   # to watch with kubectl");
@@ -59,27 +59,27 @@ public final class DemoCommand implements Callable<Integer> {
       return 1;
     } finally {
       out.flush();
-      leave(kubernetes, folder, closed);
+      leave(kubernetes, directory, closed);
     }
   }
 
-  private void leave(LocalKube kubernetes, Path folder, AtomicBoolean closed) {
+  private void leave(LocalKube kubernetes, Path directory, AtomicBoolean closed) {
     if (!closed.compareAndSet(false, true)) {
       return;
     }
     kubernetes.close();
     if (keep) {
-      spec.commandLine().getOut().println("Kept " + folder);
+      spec.commandLine().getOut().println("Kept " + directory);
       return;
     }
-    try (Stream<Path> files = Files.walk(folder)) {
+    try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.deleteIfExists(file);
       }
     } catch (IOException e) {
       spec.commandLine()
           .getErr()
-          .println("kvorum: cannot remove " + folder + ": " + e.getMessage());
+          .println("kvorum: cannot remove " + directory + ": " + e.getMessage());
     }
   }
 }

@@ -134,7 +134,7 @@ final class Tour {
             .filter(name -> !name.isEmpty())
             .findFirst()
             .orElseThrow(() -> new StepFailedException(leader + " has no volume"));
-    try (Faults faults = new Faults(kubernetes.folder())) {
+    try (Faults faults = new Faults(kubernetes.directory())) {
       faults.loseVolume(NAMESPACE, claim);
     }
     progress.say("killed " + leader + ", the leader, and destroyed its volume");

@@ -94,7 +94,7 @@ public final class FaultCommand {
   }
 
   private Faults open() throws IOException {
-    return new Faults(state.folder());
+    return new Faults(state.directory());
   }
 
   private static String numbers(List<Long> pids) {

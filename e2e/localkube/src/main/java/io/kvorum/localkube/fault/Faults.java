@@ -24,8 +24,8 @@ public final class Faults implements AutoCloseable {
 
   private final ApiClient client;
 
-  public Faults(StateDir folder) throws IOException {
-    this.client = folder.connect();
+  public Faults(StateDir directory) throws IOException {
+    this.client = directory.connect();
   }
 
   /// Sends SIGKILL to a Pod's processes and returns their PIDs.
@@ -130,9 +130,9 @@ public final class Faults implements AutoCloseable {
   }
 
   /// Deletes a directory, retrying because a dying process may still be writing to it.
-  private static void remove(Path folder) throws IOException {
-    for (int attempt = 0; Files.exists(folder); attempt++) {
-      try (Stream<Path> files = Files.walk(folder)) {
+  private static void remove(Path directory) throws IOException {
+    for (int attempt = 0; Files.exists(directory); attempt++) {
+      try (Stream<Path> files = Files.walk(directory)) {
         for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
           Files.deleteIfExists(file);
         }

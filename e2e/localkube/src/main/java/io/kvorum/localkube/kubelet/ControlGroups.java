@@ -35,7 +35,7 @@ final class ControlGroups {
   private static Optional<Path> create(
       String name, String controller, String version1File, long limit) {
     try {
-      Path group = Files.createDirectories(folder(name, controller));
+      Path group = Files.createDirectories(directory(name, controller));
       Path max = group.resolve(controller + ".max");
       Files.writeString(
           Files.exists(max) ? max : group.resolve(version1File), Long.toString(limit));
@@ -49,7 +49,7 @@ final class ControlGroups {
   /// Whether the kernel has killed a process of the group for lack of memory.
   static boolean hasOomKill(String name) {
     try {
-      Path events = folder(name, "memory").resolve("memory.events");
+      Path events = directory(name, "memory").resolve("memory.events");
       return Files.readAllLines(
               Files.exists(events) ? events : events.resolveSibling("memory.oom_control"))
           .stream()
@@ -62,7 +62,7 @@ final class ControlGroups {
   static void remove(String name) {
     for (String controller : List.of("cpu", "memory")) {
       try {
-        Files.deleteIfExists(folder(name, controller));
+        Files.deleteIfExists(directory(name, controller));
       } catch (IOException _) {
         // An empty group that stays costs nothing.
       }
@@ -71,7 +71,7 @@ final class ControlGroups {
 
   /// In version 2 a group with processes cannot limit its children, so the parent is the nearest
   /// group above that can.
-  private static Path folder(String name, String controller) throws IOException {
+  private static Path directory(String name, String controller) throws IOException {
     Path own = MOUNT;
     for (String line : Files.readAllLines(Path.of("/proc/self/cgroup"))) {
       String[] parts = line.split(":", 3);

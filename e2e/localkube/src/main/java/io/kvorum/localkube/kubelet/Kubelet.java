@@ -35,7 +35,7 @@ public final class Kubelet implements AutoCloseable {
       ImageCatalogue images,
       Addresses addresses,
       Processes processes,
-      Path stateFolder,
+      Path stateDirectory,
       boolean warmsUp) {}
 
   private final Semaphore changes = new Semaphore(0);
@@ -50,12 +50,12 @@ public final class Kubelet implements AutoCloseable {
   /// Starts the kubelet, and creates the default StorageClass and the `nodes` that do not exist.
   public Kubelet(ApiClient client, SSLContext tls, Machine machine, List<String> nodes)
       throws IOException {
-    Path folder = machine.stateFolder();
+    Path directory = machine.stateDirectory();
     Addresses addresses = machine.addresses();
     nodes.forEach(node -> Nodes.register(client, node));
     this.cluster = KubeletApi.watch(client, changes::release);
-    var volumes = new Volumes(folder);
-    var hosts = new HostsFile(folder.resolve("hosts"), addresses);
+    var volumes = new Volumes(directory);
+    var hosts = new HostsFile(directory.resolve("hosts"), addresses);
     this.site =
         new PodWorker.Site(
             cluster,
@@ -64,11 +64,11 @@ public final class Kubelet implements AutoCloseable {
             hosts,
             volumes,
             machine.processes(),
-            folder,
+            directory,
             machine.warmsUp());
     this.provisioner = new Provisioner(cluster, volumes);
     this.services = new ServiceProxy(cluster);
-    this.logs = new LogServer(addresses.controlPlane(), tls, cluster.pods(), folder);
+    this.logs = new LogServer(addresses.controlPlane(), tls, cluster.pods(), directory);
     // The Pods of a previous run have no process yet.
     cluster.pods().all().forEach(pod -> reportUnready(pod, "KubeletStarted"));
     this.loop = Thread.ofVirtual().name("kubelet").start(this::work);

@@ -40,12 +40,12 @@ final class LogServer implements AutoCloseable {
 
   private final HttpsServer server;
   private final WatchedResource pods;
-  private final Path stateFolder;
+  private final Path stateDirectory;
 
-  LogServer(String address, SSLContext tls, WatchedResource pods, Path stateFolder)
+  LogServer(String address, SSLContext tls, WatchedResource pods, Path stateDirectory)
       throws IOException {
     this.pods = pods;
-    this.stateFolder = stateFolder;
+    this.stateDirectory = stateDirectory;
     this.server = HttpsServer.create(new InetSocketAddress(address, PORT), 0);
     server.setHttpsConfigurator(
         new HttpsConfigurator(tls) {
@@ -62,9 +62,9 @@ final class LogServer implements AutoCloseable {
   }
 
   /// The log of one run of a container. `3.log` is the output after the third restart.
-  static Path file(Path stateFolder, JsonNode pod, String container, long restart) {
-    String folder = Json.namespace(pod) + "_" + Json.name(pod) + "_" + Json.uid(pod);
-    return stateFolder.resolve("logs", folder, container, restart + ".log");
+  static Path file(Path stateDirectory, JsonNode pod, String container, long restart) {
+    String directory = Json.namespace(pod) + "_" + Json.name(pod) + "_" + Json.uid(pod);
+    return stateDirectory.resolve("logs", directory, container, restart + ".log");
   }
 
   /// The path is `/containerLogs/NAMESPACE/POD/CONTAINER`.
@@ -72,12 +72,12 @@ final class LogServer implements AutoCloseable {
     try (exchange) {
       String[] path = exchange.getRequestURI().getPath().split("/", -1);
       if (path.length != 5 || !path[1].equals("containerLogs")) {
-        refuse(exchange, "the local Kubernetes has no exec, attach or port-forward");
+        reject(exchange, "the local Kubernetes has no exec, attach or port-forward");
         return;
       }
       Optional<ObjectNode> pod = pods.get(path[2], path[3]);
       if (pod.isEmpty()) {
-        refuse(exchange, "the node does not know the Pod " + path[3] + " yet");
+        reject(exchange, "the node does not know the Pod " + path[3] + " yet");
         return;
       }
       serve(exchange, pod.get(), path[4]);
@@ -94,11 +94,11 @@ final class LogServer implements AutoCloseable {
     long restart = Json.number(status, 0, "restartCount");
     // A container that waits for a restart has its last run as both its log and its previous one.
     boolean back = previous && !Json.has(status, "state", "waiting");
-    Path file = file(stateFolder, pod, container, back ? restart - 1 : restart);
+    Path file = file(stateDirectory, pod, container, back ? restart - 1 : restart);
     if (!file.toFile().exists()) {
       String reason = Json.text(status, "state", "waiting", "reason");
       String subject = "container \"%s\" in pod \"%s\"".formatted(container, Json.name(pod));
-      refuse(
+      reject(
           exchange,
           previous
               ? "previous terminated " + subject + " not found"
@@ -127,7 +127,7 @@ final class LogServer implements AutoCloseable {
     return parameters;
   }
 
-  private static void refuse(HttpExchange exchange, String why) throws IOException {
+  private static void reject(HttpExchange exchange, String why) throws IOException {
     byte[] body = why.getBytes(StandardCharsets.UTF_8);
     exchange.sendResponseHeaders(400, body.length);
     exchange.getResponseBody().write(body);

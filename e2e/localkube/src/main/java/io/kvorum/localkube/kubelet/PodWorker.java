@@ -42,7 +42,7 @@ final class PodWorker {
       HostsFile hosts,
       Volumes volumes,
       Processes processes,
-      Path stateFolder,
+      Path stateDirectory,
       boolean warmsUp) {}
 
   private final Site site;
@@ -287,7 +287,7 @@ final class PodWorker {
     String image = Json.text(run.spec(), "image");
     Optional<ImageCatalogue.Image> found = site.images().find(image);
     if (found.isEmpty()) {
-      refuse(
+      reject(
           run,
           "ImagePullBackOff",
           "the local Kubernetes has no image "
@@ -308,14 +308,14 @@ final class PodWorker {
       run.waitFor("ContainerCreating", "");
       warn("FailedMount", String.valueOf(e.getMessage()));
     } catch (ContainerCommand.Missing e) {
-      refuse(run, "CreateContainerConfigError", e.getMessage());
+      reject(run, "CreateContainerConfigError", e.getMessage());
     } catch (IOException e) {
-      refuse(run, "CreateContainerError", e.getMessage());
+      reject(run, "CreateContainerError", e.getMessage());
     }
     return RETRY;
   }
 
-  private void refuse(ContainerRun run, String reason, @Nullable String message) {
+  private void reject(ContainerRun run, String reason, @Nullable String message) {
     String words = message == null ? "" : message;
     run.waitFor(reason, words);
     warn("Failed", words);
@@ -326,9 +326,9 @@ final class PodWorker {
       throws IOException {
     ContainerCommand line = ContainerCommand.of(run.spec(), image, place);
     line.environment().putIfAbsent("HOSTNAME", name);
-    Path folder = site.stateFolder().resolve("pods").resolve(uid);
+    Path directory = site.stateDirectory().resolve("pods").resolve(uid);
     if (place.mounts().containsKey(TOKEN_MOUNT)) {
-      Path kubeconfig = folder.resolve("kubeconfig");
+      Path kubeconfig = directory.resolve("kubeconfig");
       String account = Json.text(place.pod(), "spec", "serviceAccountName");
       site.cluster().client().writeKubeconfig(kubeconfig, namespace, account);
       line.environment().put("KUBECONFIG", kubeconfig.toString());
@@ -349,8 +349,8 @@ final class PodWorker {
         Volumes.readOnly(run.spec(), place),
         cpus.isEmpty() ? 0 : Quantity.thousandths(cpus),
         memoryBytes(run),
-        folder,
-        LogServer.file(site.stateFolder(), place.pod(), run.name(), run.nextRestartCount()));
+        directory,
+        LogServer.file(site.stateDirectory(), place.pod(), run.name(), run.nextRestartCount()));
   }
 
   /// A JVM sizes its heap by its container's limit. Without root, no cgroup tells it that limit.

@@ -40,9 +40,9 @@ public final class Processes implements AutoCloseable {
       Executors.newSingleThreadExecutor(
           task -> Thread.ofPlatform().daemon().name("process-starter").unstarted(task));
 
-  /// @param stateFolder the parent directory of `pids/`
-  public Processes(Path stateFolder) {
-    this.pids = stateFolder.resolve("pids");
+  /// @param stateDirectory the parent directory of `pids/`
+  public Processes(Path stateDirectory) {
+    this.pids = stateDirectory.resolve("pids");
     try {
       Files.createDirectories(pids);
     } catch (IOException e) {
@@ -64,7 +64,7 @@ public final class Processes implements AutoCloseable {
       List<Path> readOnly,
       long cpuMillicores,
       long memoryBytes,
-      Path folder,
+      Path directory,
       Path log) {}
 
   /// The variables for a program that `./kvorum` runs. It gets these JVM flags, and the user's.
@@ -73,7 +73,7 @@ public final class Processes implements AutoCloseable {
     return Map.of("KVORUM_BUILD", "skip", "KVORUM_JAVA_OPTS", flags + " " + ofUser);
   }
 
-  /// Starts a program that is not a container, in the folder of its log.
+  /// Starts a program that is not a container, in the directory of its log.
   public Process start(String name, List<String> command, Map<String, String> environment, Path log)
       throws IOException {
     var line = new ContainerCommand(command, environment);
@@ -95,8 +95,8 @@ public final class Processes implements AutoCloseable {
 
   private Process startHere(Start start) throws IOException {
     Files.createDirectories(start.log().getParent());
-    Files.createDirectories(start.folder());
-    var builder = new ProcessBuilder(wrapped(start)).directory(start.folder().toFile());
+    Files.createDirectories(start.directory());
+    var builder = new ProcessBuilder(wrapped(start)).directory(start.directory().toFile());
     Map<String, String> environment = builder.environment();
     environment.keySet().retainAll(List.of("PATH", "LANG", "TZ", "JAVA_HOME", "HOME"));
     environment.putAll(start.line().environment());
@@ -123,9 +123,9 @@ public final class Processes implements AutoCloseable {
       if (start.hosts() != null) {
         command.addAll(shellStep("mount --bind \"$0\" /etc/hosts", start.hosts()));
       }
-      for (Path folder : start.readOnly()) {
+      for (Path directory : start.readOnly()) {
         command.addAll(
-            shellStep("mount --bind \"$0\" \"$0\" && mount -o remount,bind,ro \"$0\"", folder));
+            shellStep("mount --bind \"$0\" \"$0\" && mount -o remount,bind,ro \"$0\"", directory));
       }
     }
     command.addAll(List.of("setpriv", "--pdeathsig", "KILL", "setsid"));

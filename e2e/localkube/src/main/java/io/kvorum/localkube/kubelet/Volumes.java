@@ -36,12 +36,12 @@ final class Volumes {
   private final Path claims;
   private final Path pods;
 
-  Volumes(Path stateFolder) {
-    this.claims = stateFolder.resolve("volumes");
-    this.pods = stateFolder.resolve("pods");
+  Volumes(Path stateDirectory) {
+    this.claims = stateDirectory.resolve("volumes");
+    this.pods = stateDirectory.resolve("pods");
   }
 
-  /// The folder of a PersistentVolume.
+  /// The directory of a PersistentVolume.
   Path claim(String volumeName) {
     return claims.resolve(volumeName);
   }
@@ -51,16 +51,16 @@ final class Volumes {
   Map<String, Path> mounts(JsonNode container, ContainerCommand.Place place) {
     var byName = new LinkedHashMap<String, Path>();
     for (JsonNode volume : Json.items(place.pod(), "spec", "volumes")) {
-      byName.put(Json.text(volume, "name"), folder(volume, place));
+      byName.put(Json.text(volume, "name"), directory(volume, place));
     }
     var mounts = new LinkedHashMap<String, Path>();
     for (JsonNode mount : Json.items(container, "volumeMounts")) {
-      Path folder = byName.get(Json.text(mount, "name"));
-      if (folder == null) {
+      Path directory = byName.get(Json.text(mount, "name"));
+      if (directory == null) {
         throw new ContainerCommand.Missing("no volume " + Json.text(mount, "name"));
       }
       String subPath = Json.text(mount, "subPath");
-      Path local = folder.resolve(subPath);
+      Path local = directory.resolve(subPath);
       mounts.put(mountPath(mount), Files.exists(local) ? local : made(local));
     }
     Path own = pods.resolve(Json.uid(place.pod()));
@@ -90,7 +90,7 @@ final class Volumes {
         }
       }
     }
-    readOnly.removeIf(folder -> writable.stream().anyMatch(each -> each.startsWith(folder)));
+    readOnly.removeIf(directory -> writable.stream().anyMatch(each -> each.startsWith(directory)));
     return readOnly;
   }
 
@@ -102,7 +102,7 @@ final class Volumes {
   void refresh(ContainerCommand.Place place) {
     for (JsonNode volume : Json.items(place.pod(), "spec", "volumes")) {
       if (!isClaim(volume, place)) {
-        folder(volume, place);
+        directory(volume, place);
       }
     }
   }
@@ -112,7 +112,7 @@ final class Volumes {
     delete(pods.resolve(podUid));
   }
 
-  private Path folder(JsonNode volume, ContainerCommand.Place place) {
+  private Path directory(JsonNode volume, ContainerCommand.Place place) {
     ObjectNode pod = place.pod();
     String name = Json.text(volume, "name");
     Path own = pods.resolve(Json.uid(pod)).resolve("volumes").resolve(name);
@@ -172,7 +172,7 @@ final class Volumes {
   }
 
   private static void fill(
-      Path folder,
+      Path directory,
       @Nullable JsonNode source,
       String resource,
       String nameField,
@@ -194,7 +194,7 @@ final class Volumes {
     entries.forEach((key, value) -> {
       String path = paths.isEmpty() ? key : paths.get(key);
       if (path != null) {
-        write(folder.resolve(path), value);
+        write(directory.resolve(path), value);
       }
     });
   }
@@ -211,25 +211,25 @@ final class Volumes {
     }
   }
 
-  private static Path made(Path folder) {
+  private static Path made(Path directory) {
     try {
-      return Files.createDirectories(folder);
+      return Files.createDirectories(directory);
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot create the volume directory " + folder, e);
+      throw new UncheckedIOException("cannot create the volume directory " + directory, e);
     }
   }
 
   /// Deletes a directory recursively.
-  static void delete(Path folder) {
-    if (!Files.exists(folder)) {
+  static void delete(Path directory) {
+    if (!Files.exists(directory)) {
       return;
     }
-    try (Stream<Path> files = Files.walk(folder)) {
+    try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.deleteIfExists(file);
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot remove " + folder, e);
+      throw new UncheckedIOException("cannot remove " + directory, e);
     }
   }
 }

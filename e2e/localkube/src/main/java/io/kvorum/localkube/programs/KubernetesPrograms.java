@@ -7,18 +7,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/// A folder with kube-apiserver, kube-controller-manager, kube-scheduler, kubectl and helm.
+/// A directory with kube-apiserver, kube-controller-manager, kube-scheduler, kubectl and helm.
 ///
 /// Only helm may be missing, because the local Kubernetes runs without it.
-public record KubernetesPrograms(Path folder) {
+public record KubernetesPrograms(Path directory) {
 
   public static final String VERSION = "1.34.3";
   static final String HELM_VERSION = "4.2.0";
-  static final String FOLDER_VARIABLE = "KVORUM_KUBERNETES_DIR";
+  static final String DIRECTORY_VARIABLE = "KVORUM_KUBERNETES_DIR";
   static final List<String> REQUIRED =
       List.of("kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl");
 
-  /// The folder that `KVORUM_KUBERNETES_DIR` names, or else the cache, which the first call fills.
+  /// The directory that `KVORUM_KUBERNETES_DIR` names, or else the cache, which the first call
+  /// fills.
   ///
   /// @param progress gets a line for each step of a download
   /// @throws IOException with a message for the user
@@ -31,9 +32,9 @@ public record KubernetesPrograms(Path folder) {
   static KubernetesPrograms find(
       Map<String, String> environment, ReleaseDownload releases, Consumer<String> progress)
       throws IOException {
-    String named = environment.getOrDefault(FOLDER_VARIABLE, "");
+    String named = environment.getOrDefault(DIRECTORY_VARIABLE, "");
     if (!named.isEmpty()) {
-      return inNamedFolder(Path.of(named).toAbsolutePath());
+      return inNamedDirectory(Path.of(named).toAbsolutePath());
     }
     String name =
         "kubernetes-%s-helm-%s-%s".formatted(VERSION, HELM_VERSION, releases.architecture());
@@ -44,22 +45,22 @@ public record KubernetesPrograms(Path folder) {
 
   /// The program with this name.
   public Path of(String name) {
-    return folder.resolve(name);
+    return directory.resolve(name);
   }
 
-  /// The required programs that a folder lacks.
-  static List<String> missingIn(Path folder) {
-    return REQUIRED.stream().filter(name -> !Files.isExecutable(folder.resolve(name))).toList();
+  /// The required programs that a directory lacks.
+  static List<String> missingIn(Path directory) {
+    return REQUIRED.stream().filter(name -> !Files.isExecutable(directory.resolve(name))).toList();
   }
 
-  private static KubernetesPrograms inNamedFolder(Path folder) throws IOException {
-    List<String> missing = missingIn(folder);
+  private static KubernetesPrograms inNamedDirectory(Path directory) throws IOException {
+    List<String> missing = missingIn(directory);
     if (!missing.isEmpty()) {
       throw new IOException(
           "%s names %s, which has no executable %s. Add what is missing, or unset the variable."
-              .formatted(FOLDER_VARIABLE, folder, String.join(", ", missing)));
+              .formatted(DIRECTORY_VARIABLE, directory, String.join(", ", missing)));
     }
-    return new KubernetesPrograms(folder);
+    return new KubernetesPrograms(directory);
   }
 
   private static Path cacheHome(Map<String, String> environment) {

@@ -13,14 +13,14 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/// The folder that keeps the downloaded programs. It appears whole or not at all: one caller at a
-/// time downloads beside it, and renames the result.
-record ProgramCache(Path folder) {
+/// The directory that keeps the downloaded programs. It appears whole or not at all: one caller at
+/// a time downloads beside it, and renames the result.
+record ProgramCache(Path dir) {
 
   /// A file lock excludes other processes, but not other threads.
   private static final Object THREAD_LOCK = new Object();
 
-  /// Returns the folder. If it is not there, the first source that works fills it.
+  /// Returns the directory. If it is not there, the first source that works fills it.
   Path get(List<ProgramSource> sources, Consumer<String> progress) throws IOException {
     if (!isFilled()) {
       synchronized (THREAD_LOCK) {
@@ -35,17 +35,17 @@ record ProgramCache(Path folder) {
         }
       }
     }
-    return folder;
+    return dir;
   }
 
   private boolean isFilled() {
-    return KubernetesPrograms.missingIn(folder).isEmpty();
+    return KubernetesPrograms.missingIn(dir).isEmpty();
   }
 
   private FileChannel openLock() throws IOException {
-    Path file = folder.resolveSibling("download.lock");
+    Path file = dir.resolveSibling("download.lock");
     try {
-      Files.createDirectories(folder.resolveSibling(""));
+      Files.createDirectories(dir.resolveSibling(""));
       return FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     } catch (IOException e) {
       throw new IOException(
@@ -71,15 +71,15 @@ record ProgramCache(Path folder) {
 
   private void fillFrom(ProgramSource source, Consumer<String> progress)
       throws IOException, InterruptedException {
-    Path partial = folder.resolveSibling("partial");
+    Path partial = dir.resolveSibling("partial");
     // A killed download leaves its files, and its package manager may still write to them.
     delete(partial);
     Path scratch = Files.createTempDirectory(Files.createDirectories(partial), "");
     try {
       Path programs = Files.createDirectory(scratch.resolve("programs"));
       source.fetch(programs, scratch, progress);
-      delete(folder);
-      Files.move(programs, folder, StandardCopyOption.ATOMIC_MOVE);
+      delete(dir);
+      Files.move(programs, dir, StandardCopyOption.ATOMIC_MOVE);
     } finally {
       delete(partial);
     }
@@ -89,8 +89,8 @@ record ProgramCache(Path folder) {
     return """
     cannot get the programs of Kubernetes %s. Tried:
     %s
-    Put %s into a folder, for example from another machine, and name it:
-      export %s=FOLDER
+    Put %s into a directory, for example from another machine, and name it:
+      export %s=DIRECTORY
     Or run a cluster without Kubernetes, which needs no download:
       ./kvorum local start\
     """
@@ -98,7 +98,7 @@ record ProgramCache(Path folder) {
             KubernetesPrograms.VERSION,
             String.join("\n", tried),
             String.join(", ", KubernetesPrograms.REQUIRED),
-            KubernetesPrograms.FOLDER_VARIABLE);
+            KubernetesPrograms.DIRECTORY_VARIABLE);
   }
 
   private static void delete(Path directory) throws IOException {

@@ -10,7 +10,7 @@ import picocli.CommandLine.Spec;
 /// `./kvorum localkube programs`
 @Command(
     name = "programs",
-    description = "Print the folder with Kubernetes' programs. Download them first if needed.",
+    description = "Print the directory with Kubernetes' programs. Download them first if needed.",
     mixinStandardHelpOptions = true)
 public final class ProgramsCommand implements Callable<Integer> {
 
@@ -20,7 +20,7 @@ public final class ProgramsCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     CommandLine command = spec.commandLine();
     var programs = KubernetesPrograms.find(line -> command.getErr().println("kvorum: " + line));
-    command.getOut().println(programs.folder());
+    command.getOut().println(programs.directory());
     return 0;
   }
 }

@@ -34,9 +34,9 @@ final class Detached {
   static int start(
       StateDir chosen, List<String> arguments, Duration wait, PrintWriter out, PrintWriter err)
       throws IOException, InterruptedException {
-    StateDir folder = StateDir.open(chosen.root());
-    Path log = folder.logs().resolve("up.log");
-    Path ready = folder.server("ready");
+    StateDir directory = StateDir.open(chosen.root());
+    Path log = directory.logs().resolve("up.log");
+    Path ready = directory.server("ready");
     Files.deleteIfExists(ready);
     Files.deleteIfExists(log);
     Process child = launch(arguments, log);

@@ -1,6 +1,6 @@
 package io.kvorum.localkube.up;
 
-import io.kvorum.localkube.cluster.FolderLock;
+import io.kvorum.localkube.cluster.DirectoryLock;
 import io.kvorum.localkube.cluster.StateDir;
 import io.kvorum.localkube.cluster.StateOption;
 import io.kvorum.localkube.kubelet.Processes;
@@ -40,18 +40,18 @@ public final class DownCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     PrintWriter out = spec.commandLine().getOut();
-    StateDir folder = state.folder();
-    if (!Files.isDirectory(folder.root())) {
-      out.println(folder.root() + " does not exist; nothing to stop.");
+    StateDir directory = state.directory();
+    if (!Files.isDirectory(directory.root())) {
+      out.println(directory.root() + " does not exist; nothing to stop.");
       return 0;
     }
-    if (!folder.isOurs()) {
+    if (!directory.isOurs()) {
       spec.commandLine()
           .getErr()
-          .println("kvorum: " + folder.root() + " was not created by 'up'; nothing was changed");
+          .println("kvorum: " + directory.root() + " was not created by 'up'; nothing was changed");
       return 1;
     }
-    OptionalLong holder = FolderLock.holder(folder.pid());
+    OptionalLong holder = DirectoryLock.holder(directory.pid());
     if (holder.isPresent()) {
       if (!stop(holder.getAsLong())) {
         spec.commandLine()
@@ -61,17 +61,17 @@ public final class DownCommand implements Callable<Integer> {
       }
       out.println("Stopped process " + holder.getAsLong() + " and all its Pods.");
     } else {
-      out.println("Nothing is running in " + folder.root() + ".");
+      out.println("Nothing is running in " + directory.root() + ".");
     }
-    try (var left = new Processes(folder.root())) {
+    try (var left = new Processes(directory.root())) {
       left.killOrphans();
     }
     if (purge) {
       out.println(
-          folder.remove()
-              ? "Deleted " + folder.root() + "."
+          directory.remove()
+              ? "Deleted " + directory.root() + "."
               : "Deleted the data of 'up' in "
-                  + folder.root()
+                  + directory.root()
                   + "; the data of './kvorum local' was kept.");
     }
     return 0;

@@ -36,7 +36,7 @@ public final class Installation {
 
   /// Applies the sample cluster once per state directory, so that the user's changes are kept.
   public void sampleOnce() throws IOException, InterruptedException {
-    Path marker = kubernetes.folder().server("sample-applied");
+    Path marker = kubernetes.directory().server("sample-applied");
     if (!Files.exists(marker)) {
       apply("--filename=" + manifests.resolve("samples", "cluster.yaml"), "demo", "default");
       Files.writeString(marker, "");

@@ -1,6 +1,6 @@
 package io.kvorum.localkube.up;
 
-import io.kvorum.localkube.cluster.FolderLock;
+import io.kvorum.localkube.cluster.DirectoryLock;
 import io.kvorum.localkube.cluster.LocalKube;
 import io.kvorum.localkube.cluster.StateDir;
 import io.kvorum.localkube.cluster.StateOption;
@@ -77,37 +77,37 @@ public final class UpCommand implements Callable<Integer> {
       err.println("kvorum: --nodes " + nodes + ": must be between 1 and 100");
       return 2;
     }
-    StateDir folder = state.folder();
-    OptionalLong holder = FolderLock.holder(folder.pid());
+    StateDir directory = state.directory();
+    OptionalLong holder = DirectoryLock.holder(directory.pid());
     if (holder.isPresent()) {
-      return taken(folder, holder.getAsLong());
+      return taken(directory, holder.getAsLong());
     }
     KubernetesPrograms programs = KubernetesPrograms.find(err::println);
     return detach
-        ? Detached.start(folder, arguments(folder), Duration.ofSeconds(waitSeconds), out(), err)
-        : run(folder, programs);
+        ? Detached.start(directory, arguments(directory), Duration.ofSeconds(waitSeconds), out(), err)
+        : run(directory, programs);
   }
 
   private PrintWriter out() {
     return spec.commandLine().getOut();
   }
 
-  private int taken(StateDir folder, long pid) {
+  private int taken(StateDir directory, long pid) {
     spec.commandLine()
         .getErr()
         .println(
             "kvorum: "
-                + folder.root()
+                + directory.root()
                 + " is in use by process "
                 + pid
                 + "; stop it with './kvorum down', or choose another --state-dir");
     return 1;
   }
 
-  private List<String> arguments(StateDir folder) {
+  private List<String> arguments(StateDir directory) {
     var arguments = new ArrayList<String>();
     arguments.add("up");
-    arguments.add("--state-dir=" + folder.root());
+    arguments.add("--state-dir=" + directory.root());
     arguments.add("--nodes=" + nodes);
     arguments.add("--wait=" + waitSeconds);
     if (noSample) {
@@ -122,15 +122,15 @@ public final class UpCommand implements Callable<Integer> {
     return arguments;
   }
 
-  private int run(StateDir folder, KubernetesPrograms programs)
+  private int run(StateDir directory, KubernetesPrograms programs)
       throws IOException, InterruptedException {
     var progress = new StartupProgress(out());
     progress.say("starting Kubernetes, with a Kvorum member as its store");
     LocalKube kubernetes;
     try {
-      kubernetes = new LocalKube(folder.root(), programs, nodes, warmsUp);
-    } catch (FolderLock.AlreadyLocked e) {
-      return taken(folder, e.pid());
+      kubernetes = new LocalKube(directory.root(), programs, nodes, warmsUp);
+    } catch (DirectoryLock.AlreadyLocked e) {
+      return taken(directory, e.pid());
     }
     var stopped = new CountDownLatch(1);
     Runtime.getRuntime()
@@ -172,7 +172,7 @@ public final class UpCommand implements Callable<Integer> {
     }
     out().println(Detached.isChild() ? "" : "Press Ctrl-C to stop. The data is kept.");
     out().flush();
-    Files.writeString(kubernetes.folder().server("ready"), ready ? "yes" : "no");
+    Files.writeString(kubernetes.directory().server("ready"), ready ? "yes" : "no");
   }
 
   /// Returns whether the operator and all clusters became ready in time.

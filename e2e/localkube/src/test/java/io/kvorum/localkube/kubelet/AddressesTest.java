@@ -14,10 +14,10 @@ import org.junit.jupiter.api.io.TempDir;
 final class AddressesTest {
 
   @Test
-  void clustersSideBySide_haveSubnetsOfTheirOwn_andLeaveTestsTheirs(@TempDir Path folder) {
+  void clustersSideBySide_haveSubnetsOfTheirOwn_andLeaveTestsTheirs(@TempDir Path directory) {
     for (int seed = 0; seed < 50; seed++) {
-      try (var one = new Addresses(folder.resolve("one" + seed), new SplittableRandom(seed));
-          var other = new Addresses(folder.resolve("other" + seed), new SplittableRandom(seed))) {
+      try (var one = new Addresses(directory.resolve("one" + seed), new SplittableRandom(seed));
+          var other = new Addresses(directory.resolve("other" + seed), new SplittableRandom(seed))) {
         int first = subnet(one);
         assertThat(first).isNotEqualTo(subnet(other)).matches(net -> net < 64 || net > 191);
       }
@@ -25,8 +25,8 @@ final class AddressesTest {
   }
 
   @Test
-  void podMadeAnew_hasAnotherAddress(@TempDir Path folder) {
-    try (var addresses = new Addresses(folder.resolve("file"), new SplittableRandom(1))) {
+  void podMadeAnew_hasAnotherAddress(@TempDir Path directory) {
+    try (var addresses = new Addresses(directory.resolve("file"), new SplittableRandom(1))) {
       String first = addresses.ofPod(pod("a"));
       assertThat(addresses.ofPod(pod("a"))).isEqualTo(first);
       assertThat(addresses.ofPod(pod("b"))).isNotEqualTo(first);
@@ -34,8 +34,8 @@ final class AddressesTest {
   }
 
   @Test
-  void nextStart_hasTheSameSubnet_orSaysThatItIsTaken(@TempDir Path folder) {
-    Path file = folder.resolve("file");
+  void nextStart_hasTheSameSubnet_orSaysThatItIsTaken(@TempDir Path directory) {
+    Path file = directory.resolve("file");
     String address;
     try (var first = new Addresses(file, new SplittableRandom())) {
       address = first.controlPlane();

@@ -69,14 +69,14 @@ final class KubernetesProgramsTest {
   void wholeRelease_isDownloadedOnce_alsoByConcurrentCallers() throws Exception {
     try (var callers = Executors.newVirtualThreadPerTaskExecutor()) {
       for (var call :
-          callers.invokeAll(Collections.<Callable<Path>>nCopies(3, () -> find().folder()))) {
+          callers.invokeAll(Collections.<Callable<Path>>nCopies(3, () -> find().directory()))) {
         assertThat(call.get()).hasParent(cache());
       }
     }
 
     assertThat(find().of("kubectl")).isExecutable().hasContent("I am kubectl");
     assertThat(find().of("helm")).isExecutable().hasContent("linux-arm64/helm");
-    assertThat(find().folder().toFile().list()).hasSize(5);
+    assertThat(find().directory().toFile().list()).hasSize(5);
     assertThat(requests).containsExactlyInAnyOrderElementsOf(files.keySet());
     assertThat(progress).hasSize(5).allMatch(line -> line.startsWith("downloading "));
   }
@@ -126,12 +126,12 @@ final class KubernetesProgramsTest {
   }
 
   @Test
-  void namedFolder_isUsedAsItIs_andMustBeComplete() throws IOException {
-    Path folder = Files.move(find().folder(), home.resolve("mine"));
-    environment.put("KVORUM_KUBERNETES_DIR", folder.toString());
-    assertThat(find().folder()).isEqualTo(folder);
+  void namedDirectory_isUsedAsItIs_andMustBeComplete() throws IOException {
+    Path directory = Files.move(find().directory(), home.resolve("mine"));
+    environment.put("KVORUM_KUBERNETES_DIR", directory.toString());
+    assertThat(find().directory()).isEqualTo(directory);
 
-    Files.delete(folder.resolve("kubectl"));
+    Files.delete(directory.resolve("kubectl"));
     assertThatIOException().isThrownBy(this::find).withMessageContaining("no executable kubectl");
   }
 

@@ -20,7 +20,7 @@ import org.luaj.vm2.lib.jse.JsePlatform;
 /// Tests Argo CD's health check for each kind, using test cases in Argo CD's own format.
 final class ArgoHealthTest {
 
-  private static final Path FOLDER = ProjectRoot.find().resolve("manifests/argocd/kvorum.io");
+  private static final Path DIRECTORY = ProjectRoot.find().resolve("manifests/argocd/kvorum.io");
 
   @TestFactory
   Stream<DynamicTest> cases() throws IOException {
@@ -39,7 +39,7 @@ final class ArgoHealthTest {
   private static void check(String kind, String input, JsonNode test) throws IOException {
     Globals lua = JsePlatform.standardGlobals();
     lua.set("obj", value(yaml(input)));
-    LuaValue health = lua.load(Files.readString(FOLDER.resolve(kind + "/health.lua"))).call();
+    LuaValue health = lua.load(Files.readString(DIRECTORY.resolve(kind + "/health.lua"))).call();
     assertThat(health.get("status").tojstring())
         .isEqualTo(test.at("/healthStatus/status").asText());
     assertThat(health.get("message").tojstring())
@@ -62,6 +62,6 @@ final class ArgoHealthTest {
   }
 
   private static JsonNode yaml(String file) throws IOException {
-    return Chart.objects(Files.readString(FOLDER.resolve(file))).getFirst();
+    return Chart.objects(Files.readString(DIRECTORY.resolve(file))).getFirst();
   }
 }

@@ -32,7 +32,7 @@ public enum Chart {
     this.namespace = namespace;
   }
 
-  public Path folder() {
+  public Path directory() {
     return ProjectRoot.find().resolve("manifests/charts").resolve(chart);
   }
 
@@ -46,13 +46,13 @@ public enum Chart {
 
   /// `helm template` with these values, in YAML.
   public String render(String values) {
-    return run(helm("template", folder().toString(), "--values=-"), values);
+    return run(helm("template", directory().toString(), "--values=-"), values);
   }
 
   /// `helm upgrade --install`; returns what it prints, with the notes.
   public String install(Path kubeconfig, String values, String... flags) {
     return run(
-        helm("upgrade", folder().toString(), "--install", "--create-namespace", "--values=-")
+        helm("upgrade", directory().toString(), "--install", "--create-namespace", "--values=-")
             .with("--kubeconfig=" + kubeconfig)
             .with(flags),
         values);

@@ -42,14 +42,14 @@ final class ChartsIT {
   @EnumSource
   void lint_findsNothing(Chart chart) {
     Program.Result result =
-        KubernetesTools.helm("lint", "--strict", chart.folder().toString()).run(BOUND);
+        KubernetesTools.helm("lint", "--strict", chart.directory().toString()).run(BOUND);
     assertThat(result.exitCode()).as(result.output() + result.errors()).isZero();
   }
 
   @ParameterizedTest
   @EnumSource
   void version_isThatOfTheProject(Chart chart) throws IOException {
-    JsonNode about = yaml(chart.folder().resolve("Chart.yaml"));
+    JsonNode about = yaml(chart.directory().resolve("Chart.yaml"));
     assertThat(about.path("appVersion")).isEqualTo(about.path("version"));
     assertThat(Files.readString(ProjectRoot.find().resolve("pom.xml")))
         .contains("\n  <version>" + about.path("version").asText() + "</version>");
@@ -58,9 +58,9 @@ final class ChartsIT {
   @ParameterizedTest
   @EnumSource
   void readme_listsEveryValue(Chart chart) throws IOException {
-    var table = new ValuesTable(Files.readString(chart.folder().resolve("values.yaml")));
+    var table = new ValuesTable(Files.readString(chart.directory().resolve("values.yaml")));
     assertThat(table.undocumented()).as("values without a '# --' comment").isEmpty();
-    Path readme = chart.folder().resolve("README.md");
+    Path readme = chart.directory().resolve("README.md");
     String text = Files.readString(readme);
     Golden.file(readme, text.substring(0, text.indexOf(VALUES)) + VALUES + table.markdown());
   }
@@ -101,7 +101,7 @@ final class ChartsIT {
         .containsExactlyInAnyOrderElementsOf(
             texts("crds").stream().map(crd -> Chart.objects(crd).getFirst().path("spec")).toList());
     assertThat(ofKind(objects, "PrometheusRule").map(rule -> rule.path("spec")))
-        .containsExactly(yaml(Chart.OPERATOR.folder().resolve("files/alerts.yaml")));
+        .containsExactly(yaml(Chart.OPERATOR.directory().resolve("files/alerts.yaml")));
     assertThat(
             ofKind(objects, "ConfigMap")
                 .flatMap(map -> map.path("data").valueStream())
@@ -109,9 +109,9 @@ final class ChartsIT {
         .containsExactlyInAnyOrderElementsOf(texts("dashboards"));
   }
 
-  private static List<String> texts(String folder) throws IOException {
+  private static List<String> texts(String directory) throws IOException {
     var texts = new ArrayList<String>();
-    try (Stream<Path> files = Files.list(Chart.OPERATOR.folder().resolve("files/" + folder))) {
+    try (Stream<Path> files = Files.list(Chart.OPERATOR.directory().resolve("files/" + directory))) {
       for (Path file : files.toList()) {
         texts.add(Files.readString(file));
       }
@@ -169,7 +169,7 @@ final class ChartsIT {
         "CLUSTER | name: 1st | name",
         "CLUSTER | networkPolicy: {clients: [{matchLabels: {a: b}}]} | matchLabels"
       })
-  void wrongValue_isRefusedByItsName(Chart chart, String values, String words) {
+  void wrongValue_isRejectedByItsName(Chart chart, String values, String words) {
     assertThatThrownBy(() -> chart.render(values)).hasMessageContaining(words);
   }
 

@@ -17,7 +17,7 @@ public final class KubernetesTools {
 
   private KubernetesTools() {}
 
-  public static Path folder() {
+  public static Path directory() {
     Program.Result result = SEARCH.get();
     if (result.exitCode() != 0) {
       Program.skipTest(result.errors().strip());
@@ -26,10 +26,10 @@ public final class KubernetesTools {
   }
 
   public static Program.Launch kubectl(String... arguments) {
-    return Program.command(folder().resolve("kubectl").toString()).with(arguments);
+    return Program.command(directory().resolve("kubectl").toString()).with(arguments);
   }
 
   public static Program.Launch helm(String... arguments) {
-    return Program.command(folder().resolve("helm").toString()).with(arguments);
+    return Program.command(directory().resolve("helm").toString()).with(arguments);
   }
 }

@@ -54,7 +54,7 @@ final class ConformanceIT {
           "UserAddOptions.no_password",
           "WatchCreateRequest.progress_notify");
 
-  @TempDir private static Path folder;
+  @TempDir private static Path directory;
 
   @AutoClose private static Contestant etcd;
   @AutoClose private static Contestant kvorum;
@@ -71,7 +71,7 @@ final class ConformanceIT {
 
     /// @param proxied whether it is asked through a proxy
     static Contestant start(Product product, boolean proxied) {
-      Path data = newFolder();
+      Path data = newDirectory();
       MemberCluster member =
           proxied
               ? MemberCluster.plain(product, data, 1, true)
@@ -93,9 +93,9 @@ final class ConformanceIT {
     }
   }
 
-  private static Path newFolder() {
+  private static Path newDirectory() {
     try {
-      return Files.createTempDirectory(folder, "member");
+      return Files.createTempDirectory(directory, "member");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -130,7 +130,7 @@ final class Generator {
     };
   }
 
-  /// Seldom raised, so that sequences are not all about refusals.
+  /// Seldom raised, so that sequences are not all about rejections.
   private AlarmRequest alarm() {
     boolean raises = oneIn(4);
     AlarmAction action = oneIn(2) ? AlarmAction.DEACTIVATE : AlarmAction.GET;
@@ -163,7 +163,7 @@ final class Generator {
   }
 
   /// One of three where nobody listens. They are the sequence's own: who is added anew within a
-  /// second of his removal gets the same id from etcd, and is refused.
+  /// second of his removal gets the same id from etcd, and is rejected.
   private String peerUrl() {
     return oneIn(6) ? "nowhere" : "http://127.0.0.1:" + (ports + random.nextInt(PEER_PORTS));
   }

@@ -13,7 +13,7 @@ import java.util.function.Function;
 
 /// Runs one sequence on etcd and on Kvorum, and decides about each of its steps.
 ///
-/// A step that one server carries out and the other refuses leaves them with different contents. If
+/// A step that one server carries out and the other rejects leaves them with different contents. If
 /// a known difference excuses it, the sequence runs again without that step, so that all others are
 /// still compared. The same happens to a step that etcd does not answer.
 final class SequenceChecker {
@@ -63,7 +63,7 @@ final class SequenceChecker {
     }
   }
 
-  /// etcd refuses a member whose URLs it has seen within the same second.
+  /// etcd rejects a member whose URLs it has seen within the same second.
   private static SequenceStep withOtherPeerUrls(SequenceStep step) {
     if (step instanceof SequenceStep.Call(String user, String method, MemberAddRequest add)) {
       MemberAddRequest.Builder other = add.toBuilder().clearPeerURLs();
@@ -104,7 +104,7 @@ final class SequenceChecker {
           if (excuse.isEmpty()) {
             break;
           }
-          if (ours.answers().get(i).isRefusal() != theirs.answers().get(i).isRefusal()) {
+          if (ours.answers().get(i).isRejection() != theirs.answers().get(i).isRejection()) {
             verdict.excused().add(excuse.get());
             return OptionalInt.of(i);
           }
@@ -174,7 +174,7 @@ final class SequenceChecker {
     private List<SequenceStep> carriedOut(int from, int until) {
       var done = new ArrayList<SequenceStep>();
       for (int i = from; i < until; i++) {
-        if (!theirs.answers().get(i).isRefusal()) {
+        if (!theirs.answers().get(i).isRejection()) {
           done.add(steps.get(i));
         }
       }

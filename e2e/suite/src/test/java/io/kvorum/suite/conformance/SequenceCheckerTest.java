@@ -47,7 +47,7 @@ final class SequenceCheckerTest {
   /// Carries out every step but those that it has an error for. Each watch gets the events.
   private record Fake(Map<String, String> errors, List<String> events) {
 
-    static Fake refusing(String step, String error) {
+    static Fake rejecting(String step, String error) {
       return new Fake(Map.of(step, error), List.of(EVENT));
     }
 
@@ -88,8 +88,8 @@ final class SequenceCheckerTest {
   @Test
   void demandForAUser_needsAuthentication() throws IOException {
     String empty = "KV/Txn ";
-    assertCaught(Fake.refusing(empty, NO_USER), empty);
-    assertExcused(Fake.refusing(empty, NO_USER), USERS, empty);
+    assertCaught(Fake.rejecting(empty, NO_USER), empty);
+    assertExcused(Fake.rejecting(empty, NO_USER), USERS, empty);
   }
 
   @Test
@@ -110,9 +110,9 @@ final class SequenceCheckerTest {
   }
 
   @Test
-  void excusedRefusal_hidesNeitherLaterStepsNorEarlierWatches() throws IOException {
-    var refusesMore = new Fake(Map.of(OPEN_ENDED, DUPLICATE, OTHER_PUT, DENIED), List.of());
-    assertCaught(refusesMore, OPEN_ENDED, OTHER_PUT);
+  void excusedRejection_hidesNeitherLaterStepsNorEarlierWatches() throws IOException {
+    var rejectsMore = new Fake(Map.of(OPEN_ENDED, DUPLICATE, OTHER_PUT, DENIED), List.of());
+    assertCaught(rejectsMore, OPEN_ENDED, OTHER_PUT);
     var losesEvents = new Fake(Map.of(OPEN_ENDED, DUPLICATE), List.of());
     assertCaught(losesEvents, WATCH, OPEN_ENDED);
   }
@@ -120,7 +120,7 @@ final class SequenceCheckerTest {
   @Test
   void excusedStep_coversNothing() throws IOException {
     var coverage = new Coverage();
-    judge(HONEST, Fake.refusing(OPEN_ENDED, DUPLICATE), OTHER_PUT, "KV/Txn ", OPEN_ENDED)
+    judge(HONEST, Fake.rejecting(OPEN_ENDED, DUPLICATE), OTHER_PUT, "KV/Txn ", OPEN_ENDED)
         .agreed()
         .forEach(coverage::add);
     assertThat(coverage.missing()).contains("TxnRequest.success").doesNotContain("PutRequest.key");
@@ -130,10 +130,10 @@ final class SequenceCheckerTest {
   void stepThatEtcdDoesNotAnswer_isCounted_andHidesNoOther() throws IOException {
     for (String silence : List.of(DIED, TIMED_OUT)) {
       SequenceChecker.Verdict verdict =
-          judge(Fake.refusing(PUT, silence), Fake.refusing(OTHER_PUT, DENIED), PUT, OTHER_PUT);
+          judge(Fake.rejecting(PUT, silence), Fake.rejecting(OTHER_PUT, DENIED), PUT, OTHER_PUT);
       assertThat(verdict.unanswered()).containsExactly(SequenceStep.parse(PUT));
       assertThat(verdict.unexplained()).hasSize(1);
-      assertCaught(Fake.refusing(PUT, silence), WATCH, PUT, OTHER_PUT);
+      assertCaught(Fake.rejecting(PUT, silence), WATCH, PUT, OTHER_PUT);
     }
   }
 
@@ -142,8 +142,8 @@ final class SequenceCheckerTest {
     var counts = new ExemptionCounts();
     counts.add(judge(HONEST, HONEST, PUT));
     assertThat(counts.excess()).isEmpty();
-    counts.add(judge(HONEST, Fake.refusing(OPEN_ENDED, DUPLICATE), OPEN_ENDED));
-    counts.add(judge(Fake.refusing(PUT, DIED), HONEST, PUT));
+    counts.add(judge(HONEST, Fake.rejecting(OPEN_ENDED, DUPLICATE), OPEN_ENDED));
+    counts.add(judge(Fake.rejecting(PUT, DIED), HONEST, PUT));
     assertThat(counts.excess())
         .containsExactly(
             "known differences excuse 1 of 3 steps", "etcd did not answer 1 of 3 steps");

@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /// The users and permissions that follow from the steps that both servers carried out. It shares no
-/// code with Kvorum, so it can tell whether a refusal has a reason.
+/// code with Kvorum, so it can tell whether a rejection has a reason.
 final class SequenceState {
 
   /// The keys from `start` up to `end`, with one character for each byte.

@@ -84,7 +84,7 @@ final class Server implements AutoCloseable {
           || (error.startsWith("UNAVAILABLE") && !error.contains("etcdserver: "));
     }
 
-    boolean isRefusal() {
+    boolean isRejection() {
       return response == null || (response instanceof WatchResponse watch && watch.getCanceled());
     }
 
@@ -203,7 +203,7 @@ final class Server implements AutoCloseable {
       requests.onCompleted();
       return response;
     } catch (CompletionException e) {
-      throw e.getCause() instanceof StatusRuntimeException refused ? refused : e;
+      throw e.getCause() instanceof StatusRuntimeException rejected ? rejected : e;
     }
   }
 
@@ -270,7 +270,7 @@ final class Server implements AutoCloseable {
     return kv.range(RangeRequest.newBuilder().setKey(EVERYTHING).build()).getHeader().getRevision();
   }
 
-  /// Takes away what would refuse a change.
+  /// Takes away what would reject a change.
   private void openToAll() {
     removeUsers();
     MaintenanceGrpc.MaintenanceBlockingStub maintenance = MaintenanceGrpc.newBlockingStub(channel);

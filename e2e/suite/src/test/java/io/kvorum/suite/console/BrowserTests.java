@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 
-/// Runs Node in the folder of the console's page, with the packages of its lock file.
+/// Runs Node in the directory of the console's page, with the packages of its lock file.
 public final class BrowserTests {
   static final Path WEB = ProjectRoot.find().resolve("operator/console/web");
   private static final Duration BOUND = Duration.ofMinutes(30);

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// The console against members of Kvorum and etcd. The tests are in `operator/console/web/test`.
 @Tag("tools")
 final class ConsoleIT {
-  /// If this fails, run `npm run build` in that folder.
+  /// If this fails, run `npm run build` in that directory.
   @Test
   void bundle_equalsAFreshBuild(@TempDir Path fresh) {
     BrowserTests.succeed(

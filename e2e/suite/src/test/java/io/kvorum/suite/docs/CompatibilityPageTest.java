@@ -124,7 +124,7 @@ final class CompatibilityPageTest {
     for (String line : Files.readAllLines(ROOT.resolve("docs/run/flags.md"))) {
       Matcher row = FLAG.matcher(line);
       if (row.matches()) {
-        assertThat(row.group(3)).as(line).isIn("works", "no effect", "refused", "old name");
+        assertThat(row.group(3)).as(line).isIn("works", "no effect", "rejected", "old name");
         ours.put(row.group(1), row.group(2) == null ? "" : row.group(2));
       }
     }

@@ -33,11 +33,11 @@ final class BrokenSnapshotIT {
   private static final int BREAKS = 3;
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void snapshotThatBreaksMidway_goesOnWhereItWas() throws Exception {
-    try (var cluster = new FaultyCluster(folder, 3).start()) {
+    try (var cluster = new FaultyCluster(directory, 3).start()) {
       MemberProcess late = cluster.follower();
       late.program().kill();
       MemberProcess leader = cluster.leader();
@@ -49,7 +49,7 @@ final class BrokenSnapshotIT {
       for (int i = 1; i <= BREAKS; i++) {
         long enough = before + i * BYTES_BETWEEN_BREAKS;
         Await.until("a part of the state has come", BOUND, () -> received(cluster, late) > enough);
-        cluster.network().wires(late.name(), LinkProxy::refuse);
+        cluster.network().wires(late.name(), LinkProxy::reject);
         cluster.network().wires(late.name(), LinkProxy::admit);
       }
       cluster.heal();

@@ -30,9 +30,9 @@ final class ClockJumpIT {
   private static final String ROOT = "--user=root:secret";
 
   @Test
-  void jumps_leaveLeasesTokensHistoryAndLeaderAlone(@TempDir Path folder) throws IOException {
+  void jumps_leaveLeasesTokensHistoryAndLeaderAlone(@TempDir Path directory) throws IOException {
     Program.needs("faketime");
-    try (var cluster = new FaultyCluster(folder, 3)) {
+    try (var cluster = new FaultyCluster(directory, 3)) {
       for (int i = 0; i < cluster.size(); i++) {
         Files.writeString(clock(cluster.member(i)), "+0");
       }
@@ -51,7 +51,7 @@ final class ClockJumpIT {
           .doesNotContainPattern("Unauthenticated.* [1-9]")
           .contains("etcd_server_leader_changes_seen_total 1\n");
       ctl(leader, "get", "key", "--rev=1");
-      assertThat(leader.program().errors() + follower.program().errors()).doesNotContain("is sick");
+      assertThat(leader.program().errors() + follower.program().errors()).doesNotContain("is degraded");
     }
   }
 
@@ -99,7 +99,7 @@ final class ClockJumpIT {
   }
 
   private static Path clock(MemberProcess member) {
-    return Path.of(member.dataFolder() + ".clock");
+    return Path.of(member.dataDirectory() + ".clock");
   }
 
   private static String metrics(MemberProcess member) throws IOException {

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Ways to damage the files of a stopped member. A folder argument is its `member` directory.
+/// Ways to damage the files of a stopped member. A directory argument is its `member` directory.
 final class Damage {
 
   private static final int HEADER_BYTES = 512;
@@ -45,8 +45,8 @@ final class Damage {
         .orElseThrow();
   }
 
-  private static List<Path> files(Path folder, String beginning, String ending) throws IOException {
-    try (Stream<Path> files = Files.list(folder)) {
+  private static List<Path> files(Path directory, String beginning, String ending) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
       return files
           .filter(file -> file.getFileName().toString().startsWith(beginning))
           .filter(file -> file.getFileName().toString().endsWith(ending))
@@ -112,9 +112,9 @@ final class Damage {
           }
 
           @Override
-          public FileVisitResult postVisitDirectory(Path folder, @Nullable IOException failure)
+          public FileVisitResult postVisitDirectory(Path directory, @Nullable IOException failure)
               throws IOException {
-            Files.delete(folder);
+            Files.delete(directory);
             return FileVisitResult.CONTINUE;
           }
         });

@@ -52,7 +52,7 @@ final class DamageIT {
   private static final String DELETE = "delete the data directory";
   private static final String ROLLBACK = "start the newer version again";
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   /// Done to the data of a member that does not run.
   private interface Deed {
@@ -120,11 +120,11 @@ final class DamageIT {
 
   @Test
   void damagedMember_servesAllOrEndsWithALineThatSaysWhatToDo() throws Exception {
-    try (var cluster = new FaultyCluster(folder, 3).start()) {
+    try (var cluster = new FaultyCluster(directory, 3).start()) {
       MemberProcess victim = cluster.follower();
-      Path data = victim.dataFolder().resolve("member");
+      Path data = victim.dataDirectory().resolve("member");
       long revision = fill(cluster, victim);
-      Path sound = folder.resolve("sound");
+      Path sound = directory.resolve("sound");
       Damage.copy(data, sound);
       var rows = new ArrayList<Row>(kinds());
       if (Effort.wanted() != Effort.GATE) {
@@ -141,7 +141,7 @@ final class DamageIT {
       MemberProcess fresh = cluster.replace(victim);
       assertFullDisk_isTold(cluster, fresh);
       assertDamageOnReading_isFound(cluster, fresh);
-      assertEmptyDirectory_isRefused(cluster, fresh);
+      assertEmptyDirectory_isRejected(cluster, fresh);
       MemberProcess _ = cluster.replace(fresh);
       assertAllThere(cluster, revision);
     }
@@ -216,7 +216,7 @@ final class DamageIT {
   /// A write that was under way when the power went, of which nobody has heard.
   private static void assertTornTail_doesNotMatter(FaultyCluster cluster, MemberProcess victim)
       throws IOException {
-    tear(segment(victim.dataFolder().resolve("member"), -1));
+    tear(segment(victim.dataDirectory().resolve("member"), -1));
     cluster.launch(victim);
     victim.awaitHealthy();
     cluster.assertEqualContent();
@@ -227,7 +227,7 @@ final class DamageIT {
   private static void assertLostRecord_isFoundOrSentAgain(
       FaultyCluster cluster, MemberProcess victim) throws IOException {
     victim.program().kill();
-    flipEnd(segment(victim.dataFolder().resolve("member"), -1));
+    flipEnd(segment(victim.dataDirectory().resolve("member"), -1));
     cluster.launch(victim);
     Program program = victim.program();
     long revision = cluster.status(cluster.leader()).getHeader().getRevision();
@@ -248,7 +248,7 @@ final class DamageIT {
       throws IOException {
     defragment(cluster, victim);
     victim.program().kill();
-    flipMiddle(largestTable(victim.dataFolder().resolve("member")));
+    flipMiddle(largestTable(victim.dataDirectory().resolve("member")));
     cluster.launch(victim);
     victim.awaitHealthy();
     long last = cluster.status(cluster.leader()).getHeader().getRevision();
@@ -260,7 +260,7 @@ final class DamageIT {
     assertEnds(cluster, victim, row);
   }
 
-  /// Every version of every key; false when that is refused.
+  /// Every version of every key; false when that is rejected.
   private static boolean readsAll(MemberProcess member, long last) {
     try (var client = new StoreClient(member.endpoint())) {
       for (long revision = 1 + KEYS; revision <= last; revision += KEYS) {
@@ -278,7 +278,7 @@ final class DamageIT {
         assertThat(answer.getCount()).isEqualTo(KEYS);
       }
       return true;
-    } catch (StatusRuntimeException refused) {
+    } catch (StatusRuntimeException rejected) {
       return false;
     }
   }
@@ -295,10 +295,10 @@ final class DamageIT {
   }
 
   /// It has voted and acknowledged, and nobody knows what.
-  private static void assertEmptyDirectory_isRefused(FaultyCluster cluster, MemberProcess victim)
+  private static void assertEmptyDirectory_isRejected(FaultyCluster cluster, MemberProcess victim)
       throws IOException {
     victim.program().kill();
-    delete(victim.dataFolder());
+    delete(victim.dataDirectory());
     int code = CONFIGURATION;
     while (code == CONFIGURATION) {
       // Peers that are too slow to say who it is are asked again by another start.

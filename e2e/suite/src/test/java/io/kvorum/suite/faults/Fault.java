@@ -86,7 +86,7 @@ sealed interface Fault {
   record Unplug(int member) implements Fault {
     @Override
     public void begin(FaultyCluster cluster) {
-      cluster.network().wires(cluster.member(member).name(), LinkProxy::refuse);
+      cluster.network().wires(cluster.member(member).name(), LinkProxy::reject);
     }
   }
 
@@ -148,7 +148,7 @@ sealed interface Fault {
           .isEqualTo(DISK_FAILED);
     }
 
-    /// A limit on the size of files that is below what they have: every write is refused. It needs
+    /// A limit on the size of files that is below what they have: every write is rejected. It needs
     /// no disk of its own and no rights.
     static void fill(Program program) {
       Program.Result limited =
@@ -168,7 +168,7 @@ sealed interface Fault {
             MaintenanceGrpc.newBlockingStub(client.channel())
                 .withDeadlineAfter(5, TimeUnit.SECONDS)
                 .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(cluster.id(wanted)).build());
-      } catch (StatusRuntimeException refused) {
+      } catch (StatusRuntimeException rejected) {
         // Who led may have lost that meanwhile; nothing is promised but safety.
         return;
       }

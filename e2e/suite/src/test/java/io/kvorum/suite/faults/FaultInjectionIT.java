@@ -39,7 +39,7 @@ final class FaultInjectionIT {
   private static final int STRIKES = 3;
   private static final int LIES = 10;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   /// Those of every run, and fresh ones for as long as was asked, or once as many in a soak.
   static LongStream seeds() {
@@ -67,7 +67,7 @@ final class FaultInjectionIT {
   @MethodSource("seeds")
   void historyUnderFaults_isLinearizable(long seed) throws Exception {
     var swarm = new RandomFaults(seed, members(seed));
-    try (var cluster = new FaultyCluster(Files.createDirectories(folder), members(seed))) {
+    try (var cluster = new FaultyCluster(Files.createDirectories(directory), members(seed))) {
       try {
         burn(seed, swarm, cluster.start());
       } catch (Exception | Error failure) {
@@ -112,8 +112,8 @@ final class FaultInjectionIT {
   /// off, and records those reads as linearizable.
   @Test
   @Tag("nightly")
-  void staleReads_ofAMemberThatIsCutOff_areRefusedByTheJudge() throws Exception {
-    try (var cluster = new FaultyCluster(folder, 3).start()) {
+  void staleReads_ofAMemberThatIsCutOff_areRejectedByTheJudge() throws Exception {
+    try (var cluster = new FaultyCluster(directory, 3).start()) {
       MemberProcess behind = cluster.follower();
       Workload load =
           Workload.start(

@@ -38,7 +38,7 @@ final class FaultyCluster implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final String[] FLAGS = {"--snapshot-catchup-entries=50"};
 
-  private final Path folder;
+  private final Path directory;
   private final ProxiedNetwork network;
   private final List<MemberProcess> members = new CopyOnWriteArrayList<>();
 
@@ -48,9 +48,9 @@ final class FaultyCluster implements AutoCloseable {
   private BiFunction<MemberProcess, Program.Launch, Program.Launch> launching = (_, usual) -> usual;
   private int serial;
 
-  FaultyCluster(Path folder, int size) throws IOException {
-    this.folder = folder;
-    network = new ProxiedNetwork(folder);
+  FaultyCluster(Path directory, int size) throws IOException {
+    this.directory = directory;
+    network = new ProxiedNetwork(directory);
     for (int i = 0; i < size; i++) {
       members.add(newMember());
     }
@@ -58,7 +58,7 @@ final class FaultyCluster implements AutoCloseable {
 
   private MemberProcess newMember() throws IOException {
     String name = "infra" + serial++;
-    var member = MemberProcess.named(name, folder, ProxiedNetwork.host(name));
+    var member = MemberProcess.named(name, directory, ProxiedNetwork.host(name));
     network.join(name, member.address());
     return member;
   }

@@ -20,7 +20,7 @@ final class LinkProxy implements AutoCloseable {
   private final LinkCondition there;
   private final LinkCondition back;
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
-  private volatile boolean refusing;
+  private volatile boolean rejecting;
   private volatile boolean swallowing;
 
   LinkProxy(
@@ -38,8 +38,8 @@ final class LinkProxy implements AutoCloseable {
   }
 
   /// Breaks all connections, and those to come at once.
-  void refuse() {
-    refusing = true;
+  void reject() {
+    rejecting = true;
     reset();
   }
 
@@ -49,13 +49,13 @@ final class LinkProxy implements AutoCloseable {
     reset();
   }
 
-  /// Breaks all connections; new ones are let through unless they are refused.
+  /// Breaks all connections; new ones are let through unless they are rejected.
   void reset() {
     open.forEach(LinkProxy::abort);
   }
 
   void admit() {
-    refusing = false;
+    rejecting = false;
   }
 
   private void accept() {
@@ -70,7 +70,7 @@ final class LinkProxy implements AutoCloseable {
   }
 
   private void join(Socket near) {
-    if (refusing) {
+    if (rejecting) {
       abort(near);
       return;
     }

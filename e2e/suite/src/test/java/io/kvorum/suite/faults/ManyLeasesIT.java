@@ -25,14 +25,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class ManyLeasesIT {
   private static final Duration BOUND = Duration.ofMinutes(10);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   /// A tenant may have 20,000 leases.
   @ParameterizedTest
   @CsvSource({"50000, true, ''", "20000, false, tenant", "50000, false, ''"})
   void noLeaseIsLost(int count, boolean proxied, String user) throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3);
-        var proxy = new ProxyProcess(folder)) {
+    try (var cluster = new FaultyCluster(directory, 3);
+        var proxy = new ProxyProcess(directory)) {
       cluster.start();
       for (int i = 0; i < cluster.size(); i++) {
         cluster.network().outbound(cluster.member(i).name(), link -> link.delay(5));

@@ -13,11 +13,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("store")
 final class MovedMemberIT {
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void movedMember_isFoundByItsName() throws Exception {
-    try (var cluster = new FaultyCluster(folder, 3).start()) {
+    try (var cluster = new FaultyCluster(directory, 3).start()) {
       MemberProcess moved = cluster.follower();
       moved.program().kill();
       cluster.network().move(moved);

@@ -35,7 +35,7 @@ final class ProcessExitIT {
   private static final int METRICS_PORT = 2381;
   private static final Duration BOUND = Duration.ofMinutes(1);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   /// Why a member ends that clients write to.
   private enum Cause {
@@ -47,7 +47,7 @@ final class ProcessExitIT {
 
   @Test
   void memberUnderLoad_ends() throws Exception {
-    try (var cluster = new MemberCluster(Product.KVORUM, folder, 1).start()) {
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 1).start()) {
       MemberProcess member = cluster.member(0);
       List<String> endpoints = List.of(member.endpoint());
       Workload load =

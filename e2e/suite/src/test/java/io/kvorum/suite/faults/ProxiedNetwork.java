@@ -23,7 +23,7 @@ public final class ProxiedNetwork implements AutoCloseable {
   /// From one member to another.
   private record Pair(String from, String to) {}
 
-  private final Path folder;
+  private final Path directory;
   private final UnaryOperator<String> hostNames;
   private final Map<String, String> addresses = new TreeMap<>();
   private final Map<String, List<String>> hosts = new TreeMap<>();
@@ -31,14 +31,14 @@ public final class ProxiedNetwork implements AutoCloseable {
   private final Map<Pair, LinkProxy> wires = new HashMap<>();
   private final List<LinkProxy> deadEnds = new ArrayList<>();
 
-  /// @param folder where hosts files may be
-  ProxiedNetwork(Path folder) {
-    this(folder, ProxiedNetwork::host);
+  /// @param directory where hosts files may be
+  ProxiedNetwork(Path directory) {
+    this(directory, ProxiedNetwork::host);
   }
 
-  public ProxiedNetwork(Path folder, UnaryOperator<String> hostNames) {
+  public ProxiedNetwork(Path directory, UnaryOperator<String> hostNames) {
     this.hostNames = hostNames;
-    this.folder = folder;
+    this.directory = directory;
   }
 
   /// With an underscore, as Docker Compose gives names that Java takes for none.
@@ -47,7 +47,7 @@ public final class ProxiedNetwork implements AutoCloseable {
   }
 
   Path hostsFile(String member) {
-    return folder.resolve(member + ".hosts");
+    return directory.resolve(member + ".hosts");
   }
 
   /// Connects one more member, at the address where it listens, with all others.
@@ -136,7 +136,7 @@ public final class ProxiedNetwork implements AutoCloseable {
   /// Nobody can connect to the member. The connections that it opens work.
   void blockPort(String member) {
     others(member)
-        .forEach(other -> Objects.requireNonNull(wires.get(new Pair(other, member))).refuse());
+        .forEach(other -> Objects.requireNonNull(wires.get(new Pair(other, member))).reject());
   }
 
   /// Everything passes again.

@@ -40,11 +40,11 @@ abstract class StockClientScenarios {
 
   /// The client learns of new members, but keeps a member's endpoint while that is removed.
   @Test
-  final void removal_underLoad_writesNothingTwiceAndFailsNoCall(@TempDir Path folder)
+  final void removal_underLoad_writesNothingTwiceAndFailsNoCall(@TempDir Path directory)
       throws Exception {
     var tallies = new ArrayList<FreshKeyWriters.Tally>();
     var errors = new ArrayList<String>();
-    try (var cluster = new FaultyCluster(folder, 3).start();
+    try (var cluster = new FaultyCluster(directory, 3).start();
         var client = connect(cluster.endpoints())) {
       for (int round = 1; round <= REMOVALS; round++) {
         if (round > 1) {
@@ -80,9 +80,9 @@ abstract class StockClientScenarios {
   /// What the operator does on purpose, and a crash. A soak or `-Dseed=N` adds random faults.
   @Test
   @Tag("nightly")
-  final void history_underPlannedWorkAndFaults_isLinearizable(@TempDir Path folder)
+  final void history_underPlannedWorkAndFaults_isLinearizable(@TempDir Path directory)
       throws Exception {
-    try (var cluster = new FaultyCluster(folder, 3).start();
+    try (var cluster = new FaultyCluster(directory, 3).start();
         var client = connect(cluster.endpoints())) {
       Workload load = Workload.startThrough(client, CLIENTS, "stock/", PAUSE, cluster::endpoints);
       try {
@@ -154,7 +154,7 @@ abstract class StockClientScenarios {
             return true;
           } catch (StatusRuntimeException e) {
             String error = String.valueOf(e.getMessage());
-            // A cluster refuses removals until its members have been connected for a while.
+            // A cluster rejects removals until its members have been connected for a while.
             if (error.contains("unhealthy cluster")) {
               return false;
             }

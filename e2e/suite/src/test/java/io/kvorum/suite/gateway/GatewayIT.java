@@ -43,12 +43,12 @@ final class GatewayIT {
   private static final Path SCRIPTS =
       ProjectRoot.find().resolve("e2e/suite/src/test/resources/gateway");
 
-  @TempDir private static Path folder;
+  @TempDir private static Path directory;
 
   /// A member, and a client of it.
   private record Side(MemberCluster member, JsonClient client) implements AutoCloseable {
     static Side start(Product product, boolean tls) throws Exception {
-      Path data = Files.createTempDirectory(folder, "member");
+      Path data = Files.createTempDirectory(directory, "member");
       Certificates certificates = tls ? new Certificates(data) : null;
       if (certificates != null) {
         certificates.issueNameless("nameless", "IP:127.0.0.1");

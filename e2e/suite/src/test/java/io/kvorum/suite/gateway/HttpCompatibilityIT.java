@@ -115,15 +115,15 @@ final class HttpCompatibilityIT {
   private static final Pattern ANSWER =
       Pattern.compile("(HTTP/1\\.[01] \\d+)[^\r]*\r\n(.*?)\r\n\r\n", Pattern.DOTALL);
 
-  @TempDir private Path etcdFolder;
-  @TempDir private Path v2Folder;
-  @TempDir private Path ownFolder;
+  @TempDir private Path etcdDirectory;
+  @TempDir private Path v2Directory;
+  @TempDir private Path ownDirectory;
 
   @Test
   void requests_areAnsweredAsByEtcd() throws IOException {
-    try (var etcd = new MemberCluster(Product.ETCD, etcdFolder, 1).start();
-        var v2 = new MemberCluster(Product.OLD_ETCD, v2Folder, 1).start("--enable-v2");
-        var own = new MemberCluster(Product.KVORUM, ownFolder, 1).start("--enable-v2")) {
+    try (var etcd = new MemberCluster(Product.ETCD, etcdDirectory, 1).start();
+        var v2 = new MemberCluster(Product.OLD_ETCD, v2Directory, 1).start("--enable-v2");
+        var own = new MemberCluster(Product.KVORUM, ownDirectory, 1).start("--enable-v2")) {
       Seeds.forEach(
           SEEDS,
           random -> {

@@ -38,14 +38,14 @@ final class HttpDocumentIT {
     }
   }
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void commandsOfThePage_printWhatItSays() throws IOException {
     Program.needs("curl");
     List<Shown> all = shown();
     assertThat(all).hasSizeGreaterThan(20);
-    try (var member = new MemberCluster(Product.KVORUM, folder, 1).start()) {
+    try (var member = new MemberCluster(Product.KVORUM, directory, 1).start()) {
       for (Shown shown : all) {
         String command = onThis(member, shown.command());
         List<Pattern> expected =

@@ -41,13 +41,13 @@ final class LongStreamsIT {
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private static final int DIGEST_BYTES = 32;
 
-  @TempDir private static Path folder;
+  @TempDir private static Path directory;
 
   private static MemberCluster member;
 
   @BeforeAll
   static void start() {
-    member = new MemberCluster(Product.KVORUM, folder, 1).start();
+    member = new MemberCluster(Product.KVORUM, directory, 1).start();
   }
 
   @AfterAll

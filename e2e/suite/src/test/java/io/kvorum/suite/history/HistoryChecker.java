@@ -100,11 +100,11 @@ public final class HistoryChecker {
           explainAcknowledged(operation, write, written);
         }
       }
-      case CompareFailed refused -> {
+      case CompareFailed rejected -> {
         if (found != 0) {
-          violated("refused but written: " + operation + ", " + chronicle.commit(found));
+          violated("rejected but written: " + operation + ", " + chronicle.commit(found));
         }
-        explainRefusal(operation, write, refused);
+        explainRejection(operation, write, rejected);
       }
       case Rejected _ -> {
         if (found != 0) {
@@ -177,16 +177,16 @@ public final class HistoryChecker {
         .allMatch(guard -> chronicle.modRevision(guard.key(), revision) == guard.modRevision());
   }
 
-  private void explainRefusal(RecordedOperation operation, Write write, CompareFailed refused) {
-    if (hold(write.guards(), refused.revision())) {
-      violated("refused though the guards hold at its revision: " + operation);
+  private void explainRejection(RecordedOperation operation, Write write, CompareFailed rejected) {
+    if (hold(write.guards(), rejected.revision())) {
+      violated("rejected though the guards hold at its revision: " + operation);
     }
     var shown = new ArrayList<Row>();
     for (Guard guard : write.guards()) {
-      shown.addAll(chronicle.state(Span.of(guard.key()), refused.revision()));
+      shown.addAll(chronicle.state(Span.of(guard.key()), rejected.revision()));
     }
-    if (!shown.equals(refused.rows())) {
-      violated("refused showing what the record does not say: " + operation + ", " + shown);
+    if (!shown.equals(rejected.rows())) {
+      violated("rejected showing what the record does not say: " + operation + ", " + shown);
     }
   }
 

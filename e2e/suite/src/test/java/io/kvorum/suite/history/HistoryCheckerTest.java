@@ -220,7 +220,7 @@ final class HistoryCheckerTest {
         .anyMatch(v -> v.startsWith("written twice"));
     var ownValue = new CompareFailed(3, List.of(new Row("k", "b", 3, 0)));
     assertThat(instead(SET_B, at(10, SET_B.request(), ownValue)))
-        .anyMatch(v -> v.startsWith("refused but written"));
+        .anyMatch(v -> v.startsWith("rejected but written"));
     assertThat(instead(DELETE, at(40, DELETE.request(), new Written(7, 0))))
         .anyMatch(v -> v.startsWith("nobody deleted"));
   }
@@ -241,11 +241,11 @@ final class HistoryCheckerTest {
         .anyMatch(violation -> violation.startsWith("written though a guard"));
     Row a = new Row("k", "a", 2, 0);
     assertThat(instead(SET_B, at(10, Write.swapping("k", "b", 1), new CompareFailed(2, List.of(a)))))
-        .anyMatch(violation -> violation.startsWith("refused but written"));
+        .anyMatch(violation -> violation.startsWith("rejected but written"));
     assertThat(with(at(12, Write.swapping("k", "n", 2), new CompareFailed(2, List.of(a)))))
-        .anyMatch(violation -> violation.startsWith("refused though"));
+        .anyMatch(violation -> violation.startsWith("rejected though"));
     assertThat(with(at(12, Write.swapping("k", "n", 1), new CompareFailed(2, List.of(E)))))
-        .anyMatch(violation -> violation.startsWith("refused showing"));
+        .anyMatch(violation -> violation.startsWith("rejected showing"));
   }
 
   @Test

@@ -42,7 +42,7 @@ final class ObservedRevisions {
   static long told(RecordedOperation.Result result) {
     return switch (result) {
       case RecordedOperation.Written written -> written.revision();
-      case RecordedOperation.CompareFailed refused -> refused.revision();
+      case RecordedOperation.CompareFailed rejected -> rejected.revision();
       case RecordedOperation.Seen seen -> seen.revision();
       case RecordedOperation.Rejected _, RecordedOperation.Unknown _ -> 0;
     };

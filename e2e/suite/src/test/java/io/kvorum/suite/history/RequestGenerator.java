@@ -104,9 +104,9 @@ final class RequestGenerator {
         write.puts().forEach(put -> modRevisions.put(put.key(), written.revision()));
         write.deletes().forEach(this::forget);
       }
-      case RecordedOperation.CompareFailed refused -> {
+      case RecordedOperation.CompareFailed rejected -> {
         ((Write) request).guards().forEach(guard -> modRevisions.remove(guard.key()));
-        remember(refused.rows());
+        remember(rejected.rows());
       }
       case RecordedOperation.Seen seen -> {
         Read read = (Read) request;

@@ -27,7 +27,7 @@ final class ResumingWatcher {
   private final Thread thread;
   private volatile long seen;
   private volatile boolean stopping;
-  private volatile @Nullable String refusal;
+  private volatile @Nullable String rejection;
 
   private ResumingWatcher(
       int number, Span span, Function<RandomGenerator, @Nullable StoreClient> members) {
@@ -52,8 +52,8 @@ final class ResumingWatcher {
   }
 
   /// Why a member would not let it watch; null if none did that.
-  @Nullable String refusal() {
-    return refusal;
+  @Nullable String rejection() {
+    return rejection;
   }
 
   /// Ends it; what it was sent.
@@ -108,7 +108,7 @@ final class ResumingWatcher {
 
   private void take(WatchResponse response, long received) {
     if (response.getCanceled()) {
-      refusal = response.toString();
+      rejection = response.toString();
       return;
     }
     if (response.getCreated()) {

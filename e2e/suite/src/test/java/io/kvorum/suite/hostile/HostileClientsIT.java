@@ -67,12 +67,12 @@ final class HostileClientsIT {
 
   private static final int NARROW_BYTES = 65_535;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void whateverComes_theMemberGoesOn() throws Exception {
-    try (var cluster = new MemberCluster(Product.KVORUM, folder, 1).start()) {
-      var client = new HostileClient(folder, List.of(URI.create("http://" + cluster.endpoints())));
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 1).start()) {
+      var client = new HostileClient(directory, List.of(URI.create("http://" + cluster.endpoints())));
       Seeds.forEach(
           SEEDS,
           random -> {
@@ -90,7 +90,7 @@ final class HostileClientsIT {
   void unreadableRequests_areToldSo_andLeaveNoTrace() throws IOException {
     var told = new ArrayList<List<String>>();
     for (Product product : Product.compared()) {
-      Path own = Files.createDirectory(folder.resolve(product.name()));
+      Path own = Files.createDirectory(directory.resolve(product.name()));
       try (var cluster = new MemberCluster(product, own, 1).start()) {
         ManagedChannel channel =
             NettyChannelBuilder.forTarget(cluster.endpoints()).usePlaintext().build();
@@ -123,7 +123,7 @@ final class HostileClientsIT {
   /// Whoever takes all connections leaves the log and the store the files that they need.
   @Test
   void connectionsWithoutEnd_leaveTheStoreItsFiles() throws IOException {
-    MemberProcess member = MemberProcess.named("infra0", folder, "localhost");
+    MemberProcess member = MemberProcess.named("infra0", directory, "localhost");
     String metrics = "http://" + member.address() + ":" + MemberProcess.METRICS_PORT;
     var open = new ArrayList<Socket>();
     ManagedChannel client = NettyChannelBuilder.forTarget(member.endpoint()).usePlaintext().build();
@@ -146,7 +146,7 @@ final class HostileClientsIT {
         put(client);
       }
       assertThat(member.program().errors())
-          .containsOnlyOnce("refusing new connections from clients");
+          .containsOnlyOnce("rejecting new connections from clients");
       assertThat(Http.get(metrics + "/livez").status()).isEqualTo(200);
     } finally {
       client.shutdownNow();
@@ -188,8 +188,8 @@ final class HostileClientsIT {
               bytes)
           .next();
       return "an answer";
-    } catch (StatusRuntimeException refused) {
-      return String.valueOf(refused.getMessage())
+    } catch (StatusRuntimeException rejected) {
+      return String.valueOf(rejected.getMessage())
           .replaceAll("(unmarshalling request:|received message:) [^(]*$", "$1");
     }
   }

@@ -56,17 +56,17 @@ final class HttpFramingIT {
   private static final Pattern STATUS = Pattern.compile("HTTP/1\\.[01] (\\d+)");
 
   /// By its first fault, and which one is first is each server's choice.
-  private static final List<List<String>> REFUSALS = List.of(List.of("400"), List.of("501"));
+  private static final List<List<String>> REJECTIONS = List.of(List.of("400"), List.of("501"));
 
-  private static final List<String> REFUSED = List.of("refused");
+  private static final List<String> REJECTED = List.of("rejected");
 
-  @TempDir private Path etcdFolder;
-  @TempDir private Path ownFolder;
+  @TempDir private Path etcdDirectory;
+  @TempDir private Path ownDirectory;
 
   @Test
   void requestsEnd_whereTheyDoInEtcd() {
-    try (var etcd = new MemberCluster(Product.ETCD, etcdFolder, 1);
-        var own = new MemberCluster(Product.KVORUM, ownFolder, 1)) {
+    try (var etcd = new MemberCluster(Product.ETCD, etcdDirectory, 1);
+        var own = new MemberCluster(Product.KVORUM, ownDirectory, 1)) {
       for (MemberCluster cluster : List.of(etcd, own)) {
         cluster.start("--listen-metrics-urls=http://" + host(cluster) + ":" + METRICS_PORT);
       }
@@ -77,8 +77,8 @@ final class HttpFramingIT {
             for (int port : new int[] {2_379, METRICS_PORT}) {
               List<String> usual = statuses(host(etcd), port, request);
               List<String> ours = statuses(host(own), port, request);
-              // What etcd answers may be refused: a length beside chunks, as RFC 9112 has it.
-              assertThat(ours).as(request).isIn(usual, REFUSED);
+              // What etcd answers may be rejected: a length beside chunks, as RFC 9112 has it.
+              assertThat(ours).as(request).isIn(usual, REJECTED);
             }
             assertThat(statuses(host(own), MemberProcess.PEER_PORT, request)).isEmpty();
           });
@@ -113,7 +113,7 @@ final class HttpFramingIT {
           new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
       List<String> statuses =
           STATUS.matcher(answers).results().map(found -> found.group(1)).toList();
-      return REFUSALS.contains(statuses) ? REFUSED : statuses;
+      return REJECTIONS.contains(statuses) ? REJECTED : statuses;
     }
   }
 }

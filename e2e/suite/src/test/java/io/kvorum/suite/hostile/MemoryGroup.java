@@ -14,11 +14,11 @@ import java.util.Optional;
 final class MemoryGroup implements AutoCloseable {
 
   private final int megabytes;
-  private final Optional<Path> folder;
+  private final Optional<Path> directory;
 
   MemoryGroup(int megabytes) {
     this.megabytes = megabytes;
-    this.folder = make();
+    this.directory = make();
   }
 
   /// In version 1 only: in version 2 a group that has processes can't limit groups below it.
@@ -41,7 +41,7 @@ final class MemoryGroup implements AutoCloseable {
 
   /// The launcher with these words, within the limit.
   Program.Launch limit(List<String> words) {
-    return folder
+    return directory
         .map(group ->
             Program.command("sh", "-c", "echo $$ >\"$0\" && exec \"$@\"", group + "/cgroup.procs"))
         .orElseGet(() -> Program.command("env", "KVORUM_JAVA_OPTS=-XX:MaxRAM=" + megabytes + "m"))
@@ -59,13 +59,13 @@ final class MemoryGroup implements AutoCloseable {
 
   @Override
   public String toString() {
-    return megabytes + " MB" + (folder.isPresent() ? " in a control group" : " as the JVM is told");
+    return megabytes + " MB" + (directory.isPresent() ? " in a control group" : " as the JVM is told");
   }
 
   @Override
   public void close() throws IOException {
-    if (folder.isPresent()) {
-      Files.delete(folder.get());
+    if (directory.isPresent()) {
+      Files.delete(directory.get());
     }
   }
 }

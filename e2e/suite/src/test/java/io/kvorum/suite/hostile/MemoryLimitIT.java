@@ -73,7 +73,7 @@ final class MemoryLimitIT {
   private static final int WRITERS = 20;
   private static final int HOARDERS = 3;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   static IntStream limits() {
     return IntStream.of(256, 512, 1_024).limit(Effort.choose(1, 3));
@@ -83,7 +83,7 @@ final class MemoryLimitIT {
   @MethodSource("limits")
   void member_staysWithinItsLimit_andServes(int megabytes) throws Exception {
     try (var group = new MemoryGroup(megabytes);
-        var member = MemberProcess.named("infra0", folder, "localhost");
+        var member = MemberProcess.named("infra0", directory, "localhost");
         var polite = new StoreClient(member.endpoint(), BOUND)) {
       List<String> flags = member.flags("--", true, "infra0=" + member.peerUrl(), "new");
       member.start(
@@ -148,8 +148,8 @@ final class MemoryLimitIT {
   private static boolean isPut(StoreClient client, String key) {
     try {
       return client.put(key, MEGABYTE) > 0;
-    } catch (StatusRuntimeException refused) {
-      assertThat(refused).hasMessageContaining("etcdserver: ");
+    } catch (StatusRuntimeException rejected) {
+      assertThat(rejected).hasMessageContaining("etcdserver: ");
       return false;
     }
   }
@@ -166,9 +166,9 @@ final class MemoryLimitIT {
 
   /// The quota does not count the tree of API v2, which could fill the disk.
   @Test
-  void treeWithoutEnd_isRefused_andCanBeDeleted() {
+  void treeWithoutEnd_isRejected_andCanBeDeleted() {
     try (var cluster =
-        new MemberCluster(Product.KVORUM, folder, 1)
+        new MemberCluster(Product.KVORUM, directory, 1)
             .start("--enable-v2", "--quota-backend-bytes=200000")) {
       String keys = "http://" + cluster.endpoints() + "/v2/keys/queue";
       Program.Launch post =
@@ -176,7 +176,7 @@ final class MemoryLimitIT {
       assertThat(post.run(BOUND).output()).contains("\"action\":\"create\"");
 
       Await.until(
-          "a refusal", BOUND, () -> post.run(BOUND).output().contains("database space exceeded"));
+          "a rejection", BOUND, () -> post.run(BOUND).output().contains("database space exceeded"));
 
       assertThat(
               Program.command("curl", "-s", "-XDELETE", keys + "?recursive=true")
@@ -187,8 +187,8 @@ final class MemoryLimitIT {
   }
 
   @Test
-  void whatWouldEndEveryStart_isRefused() throws Exception {
-    try (var member = MemberProcess.named("infra0", folder, "localhost");
+  void whatWouldEndEveryStart_isRejected() throws Exception {
+    try (var member = MemberProcess.named("infra0", directory, "localhost");
         var client = new StoreClient(member.endpoint(), BOUND)) {
       List<String> flags = member.flags("--", true, "infra0=" + member.peerUrl(), "new");
       member.start(
@@ -203,7 +203,7 @@ final class MemoryLimitIT {
       assertThatThrownBy(() -> client.put(MEGABYTE, "")).hasMessageContaining("key is longer");
       assertThatThrownBy(() -> client.put("k", MEGABYTE.repeat(20)))
           .hasMessageContaining("RESOURCE_EXHAUSTED");
-      Path objects = Files.writeString(folder.resolve("json"), "[" + "{},".repeat(1_300_000));
+      Path objects = Files.writeString(directory.resolve("json"), "[" + "{},".repeat(1_300_000));
       assertThat(
               Program.command(
                       "curl",
@@ -270,7 +270,7 @@ final class MemoryLimitIT {
 
   @Test
   void largeValue_andLargeRole_reachManyCallers() throws Exception {
-    try (var member = MemberProcess.named("infra0", folder, "localhost");
+    try (var member = MemberProcess.named("infra0", directory, "localhost");
         var client = new StoreClient(member.endpoint(), BOUND)) {
       List<String> flags = member.flags("--", true, "infra0=" + member.peerUrl(), "new");
       member.start(
@@ -332,7 +332,7 @@ final class MemoryLimitIT {
 
   private void assertV2HistoryIsPaced(MemberProcess member) throws IOException {
     String key = "http://" + member.endpoint() + "/v2/keys/e";
-    Path form = Files.writeString(folder.resolve("form"), "value=" + "v".repeat(200_000));
+    Path form = Files.writeString(directory.resolve("form"), "value=" + "v".repeat(200_000));
     int changes = 50;
     var _ =
         Program.command(
@@ -379,8 +379,8 @@ final class MemoryLimitIT {
 
   /// Every member keeps all leases in memory, also after a restart.
   @Test
-  void leasesWithoutEnd_areRefused() throws Exception {
-    try (var member = MemberProcess.named("infra0", folder, "localhost");
+  void leasesWithoutEnd_areRejected() throws Exception {
+    try (var member = MemberProcess.named("infra0", directory, "localhost");
         var client = new StoreClient(member.endpoint(), BOUND)) {
       List<String> flags = member.flags("--", true, "infra0=" + member.peerUrl(), "new");
       member.start(

@@ -74,12 +74,12 @@ final class OverloadIT {
   private static final int CROWDS = 5;
   private static final Duration CROWD_PAUSE = Duration.ofMillis(1_500);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   /// A member, and a polite client of it.
   private final class Pod implements AutoCloseable {
     final MemoryGroup group;
-    final MemberProcess member = MemberProcess.named("infra0", folder, "localhost");
+    final MemberProcess member = MemberProcess.named("infra0", directory, "localhost");
     final ManagedChannel channel = connect();
     final Deque<Crowd> crowds = new ArrayDeque<>();
 
@@ -311,7 +311,7 @@ final class OverloadIT {
   void largeLists_doNotEndAProxy(String namespace, String outcomes) throws Exception {
     try (var pod = new Pod(256);
         var proxy =
-            new ProxyProcess(folder)
+            new ProxyProcess(directory)
                 .withMemory(256)
                 .start(pod.member.endpoint(), "--namespace=" + namespace);
         var client = new StoreClient(proxy.endpoint());
@@ -322,8 +322,8 @@ final class OverloadIT {
           () -> {
             try {
               return Integer.toString(kv.range(Demand.range(Demand.LARGE).build()).getKvsCount());
-            } catch (StatusRuntimeException refused) {
-              return refused.toString();
+            } catch (StatusRuntimeException rejected) {
+              return rejected.toString();
             }
           };
 
@@ -417,7 +417,7 @@ final class OverloadIT {
   @ParameterizedTest
   @MethodSource("limits")
   @Tag("nightly")
-  void anyMixOfClients_endsNothing_andRefusesNoPoliteCall(int megabytes) throws Exception {
+  void anyMixOfClients_endsNothing_andRejectsNoPoliteCall(int megabytes) throws Exception {
     long seed = Long.getLong("seed", Effort.wanted() == Effort.SOAK ? System.nanoTime() : 1);
     RandomGenerator random = new SplittableRandom(seed);
     try (var pod = new Pod(megabytes);

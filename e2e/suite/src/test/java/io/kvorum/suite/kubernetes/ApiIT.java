@@ -32,7 +32,7 @@ final class ApiIT {
   @Test
   void script_breaksEveryRule() throws IOException {
     String script = Files.readString(SCRIPT);
-    try (Stream<Path> crds = Files.list(Chart.OPERATOR.folder().resolve("files/crds"))) {
+    try (Stream<Path> crds = Files.list(Chart.OPERATOR.directory().resolve("files/crds"))) {
       for (Path crd : crds.toList()) {
         for (JsonNode rules :
             Chart.objects(Files.readString(crd))

@@ -18,15 +18,15 @@ final class ApiServerProcess implements AutoCloseable {
     "--etcd-cafile=ca.crt", "--etcd-certfile=tls.crt", "--etcd-keyfile=tls.key"
   };
 
-  private final Path folder;
+  private final Path directory;
   private final String host = Loopback.next(API_PORT);
   private final Program.Launch launch;
   Program program;
 
-  /// @param own its folder, whose name is also the prefix of its keys
+  /// @param own its directory, whose name is also the prefix of its keys
   /// @param secret empty for a store without TLS
   ApiServerProcess(Path own, Map<String, String> secret, String store) throws IOException {
-    folder = Files.createDirectory(own);
+    directory = Files.createDirectory(own);
     for (var file : secret.entrySet()) {
       Files.writeString(own.resolve(file.getKey()), file.getValue());
     }
@@ -34,7 +34,7 @@ final class ApiServerProcess implements AutoCloseable {
     Kubernetes.mustSucceed(Program.command("openssl", "genrsa", "-out", "accounts.key").in(own));
     launch =
         Program.command(
-                KubernetesTools.folder().resolve("kube-apiserver").toString(),
+                KubernetesTools.directory().resolve("kube-apiserver").toString(),
                 "--etcd-servers=" + (secret.isEmpty() ? "http://" : "https://") + store,
                 "--etcd-prefix=/" + own.getFileName(),
                 "--etcd-compaction-interval=0",
@@ -93,7 +93,7 @@ final class ApiServerProcess implements AutoCloseable {
   Program.Launch kubectl(String... arguments) {
     return KubernetesTools.kubectl(
             "--kubeconfig=/dev/null",
-            "--cache-dir=" + folder.resolve("cache"),
+            "--cache-dir=" + directory.resolve("cache"),
             "--insecure-skip-tls-verify",
             "--token=secret",
             "--server=https://" + host + ":" + API_PORT)

@@ -42,7 +42,7 @@ final class ApplicationsIT {
 
   private final LocalKubernetes kubernetes;
   private final BackupFixture trial;
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   ApplicationsIT(LocalKubernetes kubernetes) {
     this.kubernetes = kubernetes;
@@ -119,12 +119,12 @@ final class ApplicationsIT {
     kubernetes.applyCluster("large", "");
     kubernetes.awaitSettled("large", 3, BOUND);
     try (var api =
-        new ApiServerProcess(folder.resolve("registry"), Map.of(), kubernetes.service("large"))) {
+        new ApiServerProcess(directory.resolve("registry"), Map.of(), kubernetes.service("large"))) {
       byte[] value = new byte[500_000];
       new SplittableRandom(1).nextBytes(value);
       Path file =
           Files.writeString(
-              folder.resolve("secret.json"),
+              directory.resolve("secret.json"),
 """
 {"metadata": {"generateName": "s"}, "data": {"v": "%s"}}
 """
@@ -197,7 +197,7 @@ final class ApplicationsIT {
   private void apisix(String scheme) throws IOException {
     Map<String, String> secret = UserClient.awaitSecret(kubernetes, "apisix");
     for (var file : secret.entrySet()) {
-      Files.writeString(folder.resolve(file.getKey()), file.getValue());
+      Files.writeString(directory.resolve(file.getKey()), file.getValue());
     }
     BiFunction<String, String, Program.Launch> post =
         (path, body) ->
@@ -217,7 +217,7 @@ final class ApplicationsIT {
                     scheme.equals("https")
                         ? "--cacert ca.crt --cert tls.crt --key tls.key".split(" ", -1)
                         : new String[0])
-                .in(folder);
+                .in(directory);
     String login = "{\"name\": \"apisix\", \"password\": \"%s\"}".formatted(secret.get("password"));
     String token =
         "Authorization: "
@@ -251,6 +251,6 @@ final class ApplicationsIT {
 
   private ApiServerProcess apiServer(Kubernetes tenant, String store) throws IOException {
     return new ApiServerProcess(
-        folder.resolve(tenant.namespace()), UserClient.awaitSecret(tenant, "apiserver"), store);
+        directory.resolve(tenant.namespace()), UserClient.awaitSecret(tenant, "apiserver"), store);
   }
 }

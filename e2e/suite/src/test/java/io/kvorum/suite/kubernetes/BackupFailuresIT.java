@@ -36,9 +36,9 @@ final class BackupFailuresIT {
   private final BackupFixture trial;
   private final Kubernetes kubernetes;
 
-  BackupFailuresIT(Kubernetes kubernetes, @TempDir Path folder) throws IOException {
+  BackupFailuresIT(Kubernetes kubernetes, @TempDir Path directory) throws IOException {
     Program.needs("etcd", "etcdctl");
-    this.s3 = new S3Server(folder.resolve("s3"));
+    this.s3 = new S3Server(directory.resolve("s3"));
     this.trial = new BackupFixture(kubernetes);
     this.kubernetes = kubernetes;
   }
@@ -46,7 +46,7 @@ final class BackupFailuresIT {
   @AfterEach
   void reset() {
     s3.filter().full(false);
-    s3.filter().refuse(_ -> Optional.empty());
+    s3.filter().reject(_ -> Optional.empty());
     trial.deleteEverything();
   }
 
@@ -96,7 +96,7 @@ final class BackupFailuresIT {
   }
 
   @Test
-  void clusterWithTlsAndUsers_isSavedToAClaim_andRestoredFromIt(@TempDir Path folder)
+  void clusterWithTlsAndUsers_isSavedToAClaim_andRestoredFromIt(@TempDir Path directory)
       throws IOException {
     trial.applyCluster("secure", "tls: {client: {source: Operator}}");
     for (String command :
@@ -110,7 +110,7 @@ final class BackupFailuresIT {
             "role grant-permission reader read key",
             "user grant-role app reader",
             "auth enable")) {
-      Kubernetes.mustSucceed(asApplication("secure", folder, command));
+      Kubernetes.mustSucceed(asApplication("secure", directory, command));
     }
     kubernetes.apply(
         "StoreBackup",
@@ -131,9 +131,9 @@ final class BackupFailuresIT {
         "copy",
         "tls: {client: {source: Operator}}",
         "bootstrap: {restore: {backupRef: {name: once}}}");
-    assertThat(Kubernetes.mustSucceed(asApplication("copy", folder, "get key")))
+    assertThat(Kubernetes.mustSucceed(asApplication("copy", directory, "get key")))
         .isEqualTo("key\nvalue\n");
-    assertThat(asApplication("copy", folder, "put key other").run(BOUND).errors())
+    assertThat(asApplication("copy", directory, "put key other").run(BOUND).errors())
         .contains("permission denied");
     assertThat(kubernetes.storeCluster("copy").at("/status/restoredFrom/revision").asLong())
         .isPositive()
@@ -141,7 +141,7 @@ final class BackupFailuresIT {
   }
 
   /// etcdctl with the certificate of the user `app`. No certificate names a Pod's address.
-  private Program.Launch asApplication(String cluster, Path folder, String command)
+  private Program.Launch asApplication(String cluster, Path directory, String command)
       throws IOException {
     String endpoint = trial.awaitEndpoint(cluster);
     JsonNode secret =
@@ -150,21 +150,21 @@ final class BackupFailuresIT {
                 .formatted(kubernetes.namespace(), cluster));
     for (String key : List.of("tls.crt", "tls.key")) {
       Files.write(
-          folder.resolve(key), Base64.getDecoder().decode(secret.path("data").path(key).asText()));
+          directory.resolve(key), Base64.getDecoder().decode(secret.path("data").path(key).asText()));
     }
     return BackupFixture.etcdctl("https://" + endpoint, command)
         .with("--cert=tls.crt", "--key=tls.key", "--insecure-skip-tls-verify")
-        .in(folder);
+        .in(directory);
   }
 
   @Test
   @Tag("nightly")
-  void fileOfStockEtcd_isRestored_thoughOperatorAndJobAreKilled(@TempDir Path folder)
+  void fileOfStockEtcd_isRestored_thoughOperatorAndJobAreKilled(@TempDir Path directory)
       throws IOException {
     Path file = Files.createDirectory(s3.createBucket("moved").resolve("prod")).resolve("etcd.db");
     List<Long> revisions;
     StoreContents.Read saved;
-    try (var etcd = new MemberCluster(Product.ETCD, folder, 1).start();
+    try (var etcd = new MemberCluster(Product.ETCD, directory, 1).start();
         var store = new StoreContents(etcd.member(0).endpoint())) {
       revisions = store.fill();
       saved = store.read(revisions);
@@ -187,7 +187,7 @@ final class BackupFailuresIT {
     var reading = new AtomicBoolean();
     var killed = new CompletableFuture<Boolean>();
     s3.filter()
-        .refuse(call -> {
+        .reject(call -> {
           if (call.readsObject()) {
             reading.set(true);
             killed.join();

@@ -192,9 +192,9 @@ final class BackupFixture {
         .with(command.split(" ", -1));
   }
 
-  /// The files below a folder whose names end so.
-  static List<Path> files(Path folder, String ending) throws IOException {
-    try (Stream<Path> all = Files.walk(folder)) {
+  /// The files below a directory whose names end so.
+  static List<Path> files(Path directory, String ending) throws IOException {
+    try (Stream<Path> all = Files.walk(directory)) {
       return all.filter(file -> Files.isRegularFile(file) && file.toString().endsWith(ending))
           .sorted()
           .toList();

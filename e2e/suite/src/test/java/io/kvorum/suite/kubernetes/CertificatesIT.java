@@ -42,8 +42,8 @@ final class CertificatesIT {
   private static Certificates certificates;
 
   @BeforeAll
-  static void start(Kubernetes shared, @TempDir Path folder) throws Exception {
-    certificates = new Certificates(Files.createDirectory(folder.resolve("certificates")));
+  static void start(Kubernetes shared, @TempDir Path directory) throws Exception {
+    certificates = new Certificates(Files.createDirectory(directory.resolve("certificates")));
     certificates.authority("other");
     kubernetes = shared;
   }
@@ -165,12 +165,12 @@ final class CertificatesIT {
       })
   @Tag("nightly")
   void operatorAsSource_encryptsClients_byAnAuthorityThatCanBeReplaced(
-      String image, @TempDir Path folder) throws IOException {
+      String image, @TempDir Path directory) throws IOException {
     if (image.contains("etcd")) {
       kubernetes.needsUpstreamEtcd();
     }
     form("secure", image + ", replicas: 1, tls: {client: {source: Operator}}");
-    assertThat(version(application(folder)))
+    assertThat(version(application(directory)))
         .contains('"' + kubernetes.storeCluster("secure").at("/status/version").asText() + '"');
     String authority = field("secure-client-app", "ca.crt");
 
@@ -181,7 +181,7 @@ final class CertificatesIT {
               kubernetes.kubectl("delete", "secret", "secure-client-ca");
               kubernetes.awaitCondition("secure", "CertificatesReady", "applications have until");
               kubernetes.awaitCondition("secure", "Ready", "");
-              assertThat(version(curl(folder)))
+              assertThat(version(curl(directory)))
                   .as("with the files from before")
                   .contains("etcdserver");
               kubernetes.patch("secure", "{\"tls\":{\"client\":{\"caOverlap\":\"1s\"}}}");
@@ -200,7 +200,7 @@ final class CertificatesIT {
     assertThat(field("secure-client-bundle", "ca.crt"))
         .isNotEqualTo(authority)
         .isEqualTo(field("secure-client-app", "ca.crt"));
-    assertThat(version(application(folder))).contains("etcdserver");
+    assertThat(version(application(directory))).contains("etcdserver");
   }
 
   private static String decoded(String base64) {
@@ -208,15 +208,15 @@ final class CertificatesIT {
   }
 
   /// A curl with the certificate that the operator has made for applications.
-  private static Program.Launch application(Path folder) throws IOException {
+  private static Program.Launch application(Path directory) throws IOException {
     for (String key : List.of("ca.crt", "tls.crt", "tls.key")) {
-      Files.write(folder.resolve(key), Base64.getDecoder().decode(field("secure-client-app", key)));
+      Files.write(directory.resolve(key), Base64.getDecoder().decode(field("secure-client-app", key)));
     }
-    return curl(folder);
+    return curl(directory);
   }
 
-  /// A curl with the files that the folder has.
-  private static Program.Launch curl(Path folder) {
+  /// A curl with the files that the directory has.
+  private static Program.Launch curl(Path directory) {
     return Program.command(
             "curl",
             "-sS",
@@ -228,7 +228,7 @@ final class CertificatesIT {
             "tls.crt",
             "--key",
             "tls.key")
-        .in(folder);
+        .in(directory);
   }
 
   private static String version(Program.Launch curl) {

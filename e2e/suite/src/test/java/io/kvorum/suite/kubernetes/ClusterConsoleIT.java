@@ -39,7 +39,7 @@ final class ClusterConsoleIT {
               "NAMESPACE",
               kubernetes.namespace(),
               "KUBECTL",
-              KubernetesTools.folder().resolve("kubectl").toString()));
+              KubernetesTools.directory().resolve("kubectl").toString()));
     } finally {
       kubernetes.kubectl("delete", "deploy,kvbs,kvu,kvc", "--all");
     }

@@ -70,7 +70,7 @@ final class HelmWaitIT {
   }
 
   private Program.Result helm(String name, String spec) {
-    return KubernetesTools.helm("upgrade", name, Chart.CLUSTER.folder().toString(), "--install")
+    return KubernetesTools.helm("upgrade", name, Chart.CLUSTER.directory().toString(), "--install")
         .with("--kubeconfig=" + kubernetes.kubeconfig(), "--namespace=" + kubernetes.namespace())
         .with("--values=-", "--wait", "--timeout=" + ClusterFixture.SETTLES.toSeconds() + "s")
         .run(

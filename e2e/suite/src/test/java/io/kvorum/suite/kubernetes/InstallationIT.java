@@ -30,9 +30,9 @@ final class InstallationIT {
   private static final String PLAINTEXT = "spec: {replicas: 1, tls: {peer: {source: None}}}";
 
   @Test
-  void helm_keepsTheDataThroughAnUninstall_andKustomizeAndTheExamplesAreTaken(@TempDir Path folder)
+  void helm_keepsTheDataThroughAnUninstall_andKustomizeAndTheExamplesAreTaken(@TempDir Path directory)
       throws IOException {
-    try (var kubernetes = LocalKubernetes.start(folder.resolve("state"), "--no-operator")) {
+    try (var kubernetes = LocalKubernetes.start(directory.resolve("state"), "--no-operator")) {
       assertCannotStart(
           kubernetes.kubeconfig(), "these CRDs are not installed: storeclusters.kvorum.io, ");
       installWithTheLeastRights(kubernetes);
@@ -132,7 +132,7 @@ final class InstallationIT {
   }
 
   @Test
-  void operator_withoutKubernetes_saysSoInOneLine(@TempDir Path folder) throws IOException {
+  void operator_withoutKubernetes_saysSoInOneLine(@TempDir Path directory) throws IOException {
     String nowhere =
         """
         clusters: [{name: none, cluster: {server: "http://127.0.0.1:1"}}]
@@ -140,7 +140,7 @@ final class InstallationIT {
         current-context: none
         """;
     assertCannotStart(
-        Files.writeString(folder.resolve("kubeconfig"), nowhere),
+        Files.writeString(directory.resolve("kubeconfig"), nowhere),
         "the Kubernetes API at http://127.0.0.1:1/ is unreachable");
   }
 

@@ -115,7 +115,7 @@ final class KubeletIT {
   }
 
   @Test
-  void claim_pinsItsPods_outlivesThem_andTakesItsFolderAlong() {
+  void claim_pinsItsPods_outlivesThem_andTakesItsDirectoryAlong() {
     claim("data", "local");
     shell("writer", "echo kept > /data/file", mount("data", false), volume("data"));
     await("writer", "/status/phase", "Succeeded");
@@ -128,11 +128,11 @@ final class KubeletIT {
     String volume =
         "/api/v1/persistentvolumes/"
             + kubernetes.kubectl("get", "pvc", "data", "-o", "jsonpath={.spec.volumeName}");
-    Path folder = Path.of(kubernetes.get(volume).at("/spec/hostPath/path").asText());
-    assertThat(folder).isNotEmptyDirectory();
+    Path directory = Path.of(kubernetes.get(volume).at("/spec/hostPath/path").asText());
+    assertThat(directory).isNotEmptyDirectory();
     kubernetes.kubectl("delete", "pod/reader", "pvc/data");
     Kubernetes.await("the volume is gone", BOUND, () -> kubernetes.get(volume).isMissingNode());
-    assertThat(folder).doesNotExist();
+    assertThat(directory).doesNotExist();
   }
 
   @Test
@@ -154,7 +154,7 @@ final class KubeletIT {
   }
 
   @Test
-  void readOnlyClaim_refusesWrites_whereMountNamespacesAreAllowed() {
+  void readOnlyClaim_rejectsWrites_whereMountNamespacesAreAllowed() {
     String flags = "root".equals(System.getProperty("user.name")) ? "-m" : "-rm";
     boolean enforced = Program.command("unshare", flags, "true").run(BOUND).exitCode() == 0;
     claim("kept", "local");

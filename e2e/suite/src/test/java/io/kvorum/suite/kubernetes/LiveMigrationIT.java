@@ -30,7 +30,7 @@ final class LiveMigrationIT {
   private static final Duration BOUND = BackupFixture.BOUND;
   private final LocalKubernetes kubernetes;
   private final BackupFixture trial;
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   LiveMigrationIT(LocalKubernetes kubernetes) {
     this.kubernetes = kubernetes;
@@ -49,7 +49,7 @@ final class LiveMigrationIT {
     String address = startBoth();
     Map<String, String> root = new HashMap<>(UserClient.secret(kubernetes, "new-client-app"));
     root.putAll(Map.of("endpoints", "https://" + address, "username", "root", "password", "first"));
-    try (var api = new ApiServerProcess(folder.resolve("registry"), root, address);
+    try (var api = new ApiServerProcess(directory.resolve("registry"), root, address);
         var writer = new SteadyWriter(root, address);
         Program lock = etcdctl(address, "lock", "leader").start()) {
       lock.awaitLine("leader/", BOUND);
@@ -167,7 +167,7 @@ final class LiveMigrationIT {
   @Tag("nightly")
   void lostAgents_leaveOneSideThatTakesWrites_andOneHolderOfALock() throws Exception {
     Program.needs("etcd");
-    try (var etcd = new EtcdServer(folder);
+    try (var etcd = new EtcdServer(directory);
         Program holder = BackupFixture.etcdctl(etcd.endpoint(), "lock leader").start()) {
       holder.awaitLine("leader/", BOUND);
       trial.applyCluster(
@@ -295,7 +295,7 @@ final class LiveMigrationIT {
         """
             .formatted(kubernetes.namespace()));
     for (var file : UserClient.secret(kubernetes, "new-client-app").entrySet()) {
-      Files.writeString(folder.resolve(file.getKey()), file.getValue());
+      Files.writeString(directory.resolve(file.getKey()), file.getValue());
     }
     String address = host + ":2379";
     Kubernetes.await(
@@ -324,7 +324,7 @@ final class LiveMigrationIT {
             "--command-timeout=30s",
             "--dial-timeout=30s")
         .with(words)
-        .in(folder);
+        .in(directory);
   }
 
   private static String cutOver(String fields) {
@@ -377,7 +377,7 @@ final class LiveMigrationIT {
   void standby_startsOverAfterACompaction_andIsPromotedWithoutItsSource() throws Exception {
     Program.needs("etcd");
     long last;
-    try (var etcd = new EtcdServer(folder);
+    try (var etcd = new EtcdServer(directory);
         var source = new StoreContents(etcd.endpoint())) {
       var _ = source.fill();
       trial.applyCluster(

@@ -22,23 +22,23 @@ class LocalKubernetes extends Kubernetes {
   private static final String DEFAULT = "default";
   private static final int NODES = 5;
 
-  private final Path stateFolder;
+  private final Path stateDirectory;
   private final String namespace;
 
-  private LocalKubernetes(Path stateFolder, String namespace) {
-    this.stateFolder = stateFolder;
+  private LocalKubernetes(Path stateDirectory, String namespace) {
+    this.stateDirectory = stateDirectory;
     this.namespace = namespace;
   }
 
   /// Runs `up --detach` with these flags, which returns when all is ready.
-  static LocalKubernetes start(Path stateFolder, String... flags) {
-    return start(stateFolder, up -> up.with(flags));
+  static LocalKubernetes start(Path stateDirectory, String... flags) {
+    return start(stateDirectory, up -> up.with(flags));
   }
 
   /// The same with any change to the launch of `up`.
-  static LocalKubernetes start(Path stateFolder, UnaryOperator<Program.Launch> change) {
-    KubernetesTools.folder();
-    var kubernetes = new LocalKubernetes(stateFolder, DEFAULT);
+  static LocalKubernetes start(Path stateDirectory, UnaryOperator<Program.Launch> change) {
+    KubernetesTools.directory();
+    var kubernetes = new LocalKubernetes(stateDirectory, DEFAULT);
     Program.Result result = change.apply(kubernetes.up("--detach")).run(START_BOUND);
     if (result.exitCode() != 0) {
       kubernetes.down();
@@ -54,7 +54,7 @@ class LocalKubernetes extends Kubernetes {
     // No Pod is admitted before it.
     kubectl(
         "wait", "--for=create", "serviceaccount/default", "--namespace=" + name, "--timeout=2m");
-    return new LocalKubernetes(stateFolder, name) {
+    return new LocalKubernetes(stateDirectory, name) {
       @Override
       public void close() {
         kubectl("delete", "namespace", name, "--wait=false");
@@ -77,23 +77,23 @@ class LocalKubernetes extends Kubernetes {
   }
 
   Path kubeconfig() {
-    return stateFolder.resolve("kubeconfig");
+    return stateDirectory.resolve("kubeconfig");
   }
 
   /// The API server's log of the requests of Pods.
   Path auditLog() {
-    return stateFolder.resolve("logs/audit.log");
+    return stateDirectory.resolve("logs/audit.log");
   }
 
-  /// `up` on this folder, to be started.
+  /// `up` on this directory, to be started.
   Program.Launch up(String... flags) {
     closeProxy();
-    return Program.kvorum("up", "--state-dir", stateFolder.toString()).with(flags);
+    return Program.kvorum("up", "--state-dir", stateDirectory.toString()).with(flags);
   }
 
-  /// `down` on this folder.
+  /// `down` on this directory.
   Program.Result down(String... flags) {
-    return Program.kvorum("down", "--state-dir", stateFolder.toString())
+    return Program.kvorum("down", "--state-dir", stateDirectory.toString())
         .with(flags)
         .run(COMMAND_BOUND);
   }
@@ -107,8 +107,8 @@ class LocalKubernetes extends Kubernetes {
   Program.Launch launch(String... arguments) {
     Program.Launch kubectl =
         KubernetesTools.kubectl("--kubeconfig=" + kubeconfig())
-            .environment("KUBECACHEDIR", stateFolder.resolve("server/cache").toString());
-    // With the flag, kubectl refuses manifests that name other namespaces.
+            .environment("KUBECACHEDIR", stateDirectory.resolve("server/cache").toString());
+    // With the flag, kubectl rejects manifests that name other namespaces.
     return (namespace.equals(DEFAULT) ? kubectl : kubectl.with("--namespace=" + namespace))
         .with(arguments);
   }
@@ -131,7 +131,7 @@ class LocalKubernetes extends Kubernetes {
 
   Path dataDirectory(String member) {
     String volume = kubectl("get", "pvc", member, "-o", "jsonpath={.spec.volumeName}");
-    return stateFolder.resolve("volumes").resolve(volume).resolve("data");
+    return stateDirectory.resolve("volumes").resolve(volume).resolve("data");
   }
 
   /// Its image stands for the machine's program.
@@ -160,42 +160,42 @@ class LocalKubernetes extends Kubernetes {
     fault("lose-volume", claim);
   }
 
-  /// `localkube fault` on this folder, which must succeed.
+  /// `localkube fault` on this directory, which must succeed.
   private void fault(String kind, String object) {
     mustSucceed(
-        Program.kvorum("localkube", "fault", "--state-dir", stateFolder.toString())
+        Program.kvorum("localkube", "fault", "--state-dir", stateDirectory.toString())
             .with("--namespace", namespace, kind, object));
   }
 
   /// The process that runs it.
   long pid() {
     try {
-      return Long.parseLong(Files.readString(stateFolder.resolve("pid")).strip());
+      return Long.parseLong(Files.readString(stateDirectory.resolve("pid")).strip());
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot read the pid of " + stateFolder, e);
+      throw new UncheckedIOException("cannot read the pid of " + stateDirectory, e);
     }
   }
 
-  /// The living processes that have this folder in their command line or environment, beside the
+  /// The living processes that have this directory in their command line or environment, beside the
   /// proxy of this test.
   List<Long> processes() {
     long ours = proxyProcess();
     try (Stream<ProcessHandle> all = ProcessHandle.allProcesses()) {
       return all.map(ProcessHandle::pid)
-          .filter(pid -> pid != ours && usesFolder(pid))
+          .filter(pid -> pid != ours && usesDirectory(pid))
           .sorted()
           .toList();
     }
   }
 
-  private boolean usesFolder(long pid) {
-    String folder = stateFolder.toString();
+  private boolean usesDirectory(long pid) {
+    String directory = stateDirectory.toString();
     try {
       Path process = Path.of("/proc", Long.toString(pid));
       return Files.readString(process.resolve("cmdline"), StandardCharsets.ISO_8859_1)
-              .contains(folder)
+              .contains(directory)
           || Files.readString(process.resolve("environ"), StandardCharsets.ISO_8859_1)
-              .contains(folder);
+              .contains(directory);
     } catch (IOException e) {
       return false;
     }
@@ -213,6 +213,6 @@ class LocalKubernetes extends Kubernetes {
 
   /// Waits until no process is left of it.
   void awaitNothingRuns() {
-    Await.until("no process is left of " + stateFolder, COMMAND_BOUND, () -> processes().isEmpty());
+    Await.until("no process is left of " + stateDirectory, COMMAND_BOUND, () -> processes().isEmpty());
   }
 }

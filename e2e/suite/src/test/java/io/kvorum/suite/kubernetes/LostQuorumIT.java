@@ -30,7 +30,7 @@ final class LostQuorumIT {
   }
 
   @Test
-  void recovery_isRefusedWhileAQuorumAnswers_andElseKeepsWhatItSays() {
+  void recovery_isRejectedWhileAQuorumAnswers_andElseKeepsWhatItSays() {
     kubernetes.applyCluster("lost", "replicas: 3, failurePolicy: {replaceAfter: 1h}");
     kubernetes.awaitSettled("lost", 3, BOUND);
     String id = kubernetes.storeCluster("lost").at("/status/clusterID").asText();
@@ -42,7 +42,7 @@ final class LostQuorumIT {
             .toList();
     String survivor = members.getFirst();
     List<String> others = members.subList(1, 3);
-    refuseAfterOneComesBack(survivor, others, id);
+    rejectAfterOneComesBack(survivor, others, id);
 
     long kept;
     List<KeyValue> keys;
@@ -78,7 +78,7 @@ final class LostQuorumIT {
     assertThat(kubernetes.kubectl("get", "pv", volume)).contains("Bound");
   }
 
-  private void refuseAfterOneComesBack(String survivor, List<String> others, String id) {
+  private void rejectAfterOneComesBack(String survivor, List<String> others, String id) {
     List<String> nodes = others.stream().map(this::nodeOf).toList();
     nodes.forEach(kubernetes::powerOff);
     awaitMissing(others);
@@ -90,12 +90,12 @@ final class LostQuorumIT {
         "hasty",
         "clusterRef: {name: lost}, type: RecoverQuorum, recoverQuorum: {survivor: %s, confirmClusterID: '%s'}"
             .formatted(survivor, id));
-    JsonNode refused =
+    JsonNode rejected =
         trial.await(
             "storeoperations/hasty",
             "it has failed",
             operation -> operation.at("/status/phase").asText().equals("Failed"));
-    assertThat(refused.path("status").findValuesAsText("reason"))
+    assertThat(rejected.path("status").findValuesAsText("reason"))
         .containsAnyOf("QuorumAvailable", "MembersReady");
 
     kubernetes.powerOn(nodes.getLast());

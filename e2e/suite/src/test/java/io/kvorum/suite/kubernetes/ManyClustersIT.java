@@ -176,8 +176,8 @@ final class ManyClustersIT {
     return sockets;
   }
 
-  private List<Path> files(String folder) throws IOException {
-    try (Stream<Path> files = Files.list(Path.of("/proc", pid, folder))) {
+  private List<Path> files(String directory) throws IOException {
+    try (Stream<Path> files = Files.list(Path.of("/proc", pid, directory))) {
       return files.toList();
     }
   }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class MigrationRollbackIT {
   private final LocalKubernetes kubernetes;
   private final BackupFixture trial;
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   MigrationRollbackIT(LocalKubernetes kubernetes) {
     this.kubernetes = kubernetes;
@@ -69,7 +69,7 @@ final class MigrationRollbackIT {
         Files.readString(Path.of("src/test/resources/source-etcd.yaml"))
             .replace("NAMESPACE", namespace));
     String host = kubernetes.kubectl("get", "service/etcd", "-o=jsonpath={.spec.clusterIP}");
-    var certificates = new Certificates(folder);
+    var certificates = new Certificates(directory);
     certificates.issue(
         "tls",
         "IP:%s,DNS:*.etcd-headless.%s.svc,DNS:*.store-peer.%2$s.svc,DNS:etcd,DNS:etcd.%2$s,DNS:etcd.%2$s.svc,DNS:etcd.%2$s.svc.cluster.local"
@@ -77,7 +77,7 @@ final class MigrationRollbackIT {
     Kubernetes.mustSucceed(
         kubernetes
             .launch("create", "secret", "generic", "etcd-tls", "--from-file=ca.crt,tls.crt,tls.key")
-            .in(folder));
+            .in(directory));
     Kubernetes.await(
         "etcd serves",
         EtcdRollback.BOUND,
@@ -119,14 +119,14 @@ final class MigrationRollbackIT {
     return Program.command(command.split(" ", -1))
         .with("--endpoints=https://" + host + ":2379", "--cacert=ca.crt")
         .patient()
-        .in(folder);
+        .in(directory);
   }
 
   private Program.Result run(String commands) {
     return Program.command("bash", "-ec", commands)
-        .environment("PATH", KubernetesTools.folder() + ":" + Program.path())
+        .environment("PATH", KubernetesTools.directory() + ":" + Program.path())
         .environment("KUBECONFIG", kubernetes.kubeconfig().toString())
-        .environment("KUBECACHEDIR", folder.resolve("cache").toString())
+        .environment("KUBECACHEDIR", directory.resolve("cache").toString())
         .in(ProjectRoot.find())
         .run(EtcdRollback.BOUND);
   }

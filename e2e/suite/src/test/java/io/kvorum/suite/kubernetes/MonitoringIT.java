@@ -55,8 +55,8 @@ final class MonitoringIT {
 
   @Test
   void prometheus_answersEveryPanel_andKnowsTheMetricsOfEveryAlert(
-      Kubernetes kubernetes, @TempDir Path folder) throws Exception {
-    try (var prometheus = new Prometheus(folder, operator(kubernetes))) {
+      Kubernetes kubernetes, @TempDir Path directory) throws Exception {
+    try (var prometheus = new Prometheus(directory, operator(kubernetes))) {
       // The cluster is held twice, so that no scrape can miss what it does on its way.
       kubernetes.apply(
           MANIFEST.formatted(

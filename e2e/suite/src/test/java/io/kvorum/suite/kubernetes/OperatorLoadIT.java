@@ -36,8 +36,8 @@ final class OperatorLoadIT {
   private static final Duration BOUND = ClusterFixture.SETTLES.plusSeconds(5L * CLUSTERS);
 
   @Test
-  void operator_repairsOneCluster_whileATenthIsUnreachable(@TempDir Path folder) throws Exception {
-    try (var kubernetes = LocalKubernetes.start(folder.resolve("state"), "--no-sample");
+  void operator_repairsOneCluster_whileATenthIsUnreachable(@TempDir Path directory) throws Exception {
+    try (var kubernetes = LocalKubernetes.start(directory.resolve("state"), "--no-sample");
         var client =
             new KubernetesClientBuilder()
                 .withConfig(

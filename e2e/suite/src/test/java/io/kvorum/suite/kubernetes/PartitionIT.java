@@ -34,16 +34,16 @@ final class PartitionIT {
         tls: {client: {source: Operator, clientAuth: None}},
         podTemplate: {spec: {containers: [{name: store, env: [
           {name: MEMBER, valueFrom: {fieldRef: {fieldPath: metadata.name}}},
-          {name: _JAVA_OPTIONS, value: "-Djdk.net.hosts.file=FOLDER/$(MEMBER).hosts"}]}]}}\
+          {name: _JAVA_OPTIONS, value: "-Djdk.net.hosts.file=DIRECTORY/$(MEMBER).hosts"}]}]}}\
       """;
 
   @Test
-  void clientOfTheService_leavesWithinTenSeconds(Kubernetes kubernetes, @TempDir Path folder)
+  void clientOfTheService_leavesWithinTenSeconds(Kubernetes kubernetes, @TempDir Path directory)
       throws IOException {
     String domain = ".demo-peer.%s.svc".formatted(kubernetes.namespace());
-    try (var network = new ProxiedNetwork(folder, member -> member + domain)) {
+    try (var network = new ProxiedNetwork(directory, member -> member + domain)) {
       // The local kubelet would move a path below /tmp into the Pod's own volume.
-      kubernetes.applyCluster("demo", SPEC.replace("FOLDER", "/proc/self/root" + folder));
+      kubernetes.applyCluster("demo", SPEC.replace("DIRECTORY", "/proc/self/root" + directory));
       for (String member : MEMBERS) {
         Kubernetes.await(
             member + " has an address",
@@ -60,25 +60,25 @@ final class PartitionIT {
       kubernetes.awaitEndpoints("demo", 3);
       Path ca =
           Files.writeString(
-              folder.resolve("ca.crt"), secret(kubernetes, "demo-client-app", "ca.crt"));
+              directory.resolve("ca.crt"), secret(kubernetes, "demo-client-app", "ca.crt"));
       try (var client =
           new SteadyGoClient(
               "https://" + service,
               "--ttl=15",
               "--cacert=" + ca,
               "--user=root:" + secret(kubernetes, "demo-root", "password"))) {
-        String sick = watched(kubernetes).getFirst();
-        network.isolate(sick);
-        kubernetes.awaitCondition("demo", "Degraded", "it is sick: it has been cut off");
+        String degraded = watched(kubernetes).getFirst();
+        network.isolate(degraded);
+        kubernetes.awaitCondition("demo", "Degraded", "it is degraded: it has been cut off");
         // The fault outlasts the lock's TTL.
         Pacing.pause(Duration.ofSeconds(15));
-        assertThat(watched(kubernetes)).hasSize(1).doesNotContain(sick);
+        assertThat(watched(kubernetes)).hasSize(1).doesNotContain(degraded);
         client.finish();
         assertThat(client.timeWithoutWrites()).isLessThan(Duration.ofSeconds(10));
         assertThat(kubernetes.kubectl("get", "events", "--field-selector=reason=MemberDegraded"))
-            .contains(sick, "cut off");
+            .contains(degraded, "cut off");
         assertThat(Kubernetes.mustSucceed(kubernetes.plugin("status", "demo")))
-            .containsPattern(sick + " +Voter +sick .*cut off");
+            .containsPattern(degraded + " +Voter +degraded .*cut off");
       }
       network.heal();
       kubernetes.awaitEndpoints("demo", 3);

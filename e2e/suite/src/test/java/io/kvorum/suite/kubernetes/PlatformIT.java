@@ -44,12 +44,12 @@ final class PlatformIT {
 
   private final LocalKubernetes kubernetes;
   private final BackupFixture trial;
-  private final Path folder;
+  private final Path directory;
 
-  PlatformIT(LocalKubernetes kubernetes, @TempDir Path folder) {
+  PlatformIT(LocalKubernetes kubernetes, @TempDir Path directory) {
     this.kubernetes = kubernetes;
     this.trial = new BackupFixture(kubernetes);
-    this.folder = folder;
+    this.directory = directory;
   }
 
   @AfterEach
@@ -104,13 +104,13 @@ final class PlatformIT {
         spec: {hard: {limits.cpu: 100, limits.memory: 100Gi}}
         """
             .formatted(kubernetes.namespace()));
-    awaitRefusal("other=a", "the label team is missing");
-    awaitRefusal("team=a", "must specify limits.cpu");
+    awaitRejection("other=a", "the label team is missing");
+    awaitRejection("team=a", "must specify limits.cpu");
   }
 
-  private void awaitRefusal(String label, String words) {
+  private void awaitRejection(String label, String words) {
     Kubernetes.await(
-        "a Pod is refused: " + words,
+        "a Pod is rejected: " + words,
         BOUND,
         () ->
             kubernetes
@@ -139,7 +139,7 @@ final class PlatformIT {
   private void connectByOutsideNames() throws IOException {
     for (String key : List.of("ca.crt", "tls.crt", "tls.key")) {
       String pem = object("secrets/guest-client-app").path("data").path(key).asText();
-      Files.write(folder.resolve(key), Base64.getDecoder().decode(pem));
+      Files.write(directory.resolve(key), Base64.getDecoder().decode(pem));
     }
     assertThat(put("etcd.example.org", "etcd")).contains("revision");
     assertThat(put("etcd.%s.svc.cluster.local".formatted(kubernetes.namespace()), "etcd"))
@@ -225,7 +225,7 @@ final class PlatformIT {
         Program.command("curl", "-sS", "--noproxy", "*", "--connect-to", "::" + address + ":")
             .with("--cacert", "ca.crt", "--cert", "tls.crt", "--key", "tls.key")
             .with("https://%s:2379/v3/kv/put".formatted(host), "-d", "{\"key\": \"a2V5\"}")
-            .in(folder)
+            .in(directory)
             .run(BOUND);
     return result.output() + result.errors();
   }

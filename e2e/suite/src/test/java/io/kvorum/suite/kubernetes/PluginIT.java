@@ -39,7 +39,7 @@ final class PluginIT {
   }
 
   @Test
-  void cluster_isPlannedShownAndActedOn(@TempDir Path folder) throws IOException {
+  void cluster_isPlannedShownAndActedOn(@TempDir Path directory) throws IOException {
     requirePlanComesTrue("replicas: 1", "1 of 1");
     String labelled = "replicas: 2, podTemplate: {metadata: {labels: {team: a}}}";
     requirePlanComesTrue(labelled, "2 of 2");
@@ -66,7 +66,7 @@ final class PluginIT {
         "the replaced Pod has ended", BOUND, () -> kubernetes.pod("plugged-1").isMissingNode());
     assertThat(run("logs", "plugged", "--tail", "1")).hasLineCount(2);
 
-    Path report = folder.resolve("report.zip");
+    Path report = directory.resolve("report.zip");
     run("report", "plugged", "-f", report.toString());
     try (var zip = new ZipFile(report.toFile())) {
       assertThat(zip.stream().map(ZipEntry::getName))

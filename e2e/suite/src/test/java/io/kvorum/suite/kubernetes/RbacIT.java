@@ -57,14 +57,14 @@ final class RbacIT {
   }
 
   @Test
-  void rbacYaml_isWhatTheOperatorAsksFor(@TempDir Path folder) throws IOException {
+  void rbacYaml_isWhatTheOperatorAsksFor(@TempDir Path directory) throws IOException {
     // The operator looks for Events only when a Pod has been starting for a while.
     kubernetes.applyCluster(
         "stuck",
         "replicas: 1, podTemplate: {spec: {initContainers:"
             + " [{name: slow, image: busybox, command: [sleep, 1h]}]}}");
     askCertManager();
-    followAnEtcd(folder);
+    followAnEtcd(directory);
     liveALife();
     awaitAsked("list :events");
     stopTheOperator();
@@ -85,9 +85,9 @@ final class RbacIT {
     awaitAsked("update cert-manager.io:certificates");
   }
 
-  private void followAnEtcd(Path folder) {
+  private void followAnEtcd(Path directory) {
     var trial = new BackupFixture(kubernetes);
-    try (var etcd = new EtcdServer(folder);
+    try (var etcd = new EtcdServer(directory);
         var source = new StoreContents(etcd.endpoint())) {
       var _ = source.put("any", "", 0);
       trial.applyCluster(

@@ -38,7 +38,7 @@ final class RealKubernetes extends Kubernetes {
   private final Set<String> poweredOff = ConcurrentHashMap.newKeySet();
 
   RealKubernetes() {
-    refuseIfInUse();
+    rejectIfInUse();
     // Through kubectl's proxy, so that every way to log in works that works for kubectl.
     Config config = Config.empty();
     config.setMasterUrl(api());
@@ -84,7 +84,7 @@ final class RealKubernetes extends Kubernetes {
   }
 
   /// The tests replace the operator and drain nodes.
-  private void refuseIfInUse() {
+  private void rejectIfInUse() {
     List<String> others =
         get("/apis/kvorum.io/v1beta1/storeclusters")
             .path("items")

@@ -42,10 +42,10 @@ final class RestoreDrillIT {
   }
 
   @Test
-  void drills_leaveProductionsBackups_andAPersonResolvesTheFork(@TempDir Path folder)
+  void drills_leaveProductionsBackups_andAPersonResolvesTheFork(@TempDir Path directory)
       throws IOException {
     assertThat(blocks).hasSize(4);
-    try (S3Server s3 = new S3Server(folder)) {
+    try (S3Server s3 = new S3Server(directory)) {
       Path bucket = s3.createBucket("backups");
       String destination = BackupFixture.bucket(s3, "backups");
       String production = applyAndWrite(kubernetes, destination);

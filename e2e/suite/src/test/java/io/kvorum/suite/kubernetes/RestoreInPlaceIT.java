@@ -26,7 +26,7 @@ final class RestoreInPlaceIT {
   private static final Duration BOUND = BackupFixture.BOUND;
   private final LocalKubernetes kubernetes;
   private final BackupFixture trial;
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   RestoreInPlaceIT(LocalKubernetes kubernetes) {
     this.kubernetes = kubernetes;
@@ -98,7 +98,7 @@ final class RestoreInPlaceIT {
 
   @Test
   void oneManifest_isRightOnTheFirstDay_andAfterEachDisaster() throws Exception {
-    try (S3Server s3 = new S3Server(folder)) {
+    try (S3Server s3 = new S3Server(directory)) {
       trial.applyCredentials(S3Server.SECRET_KEY);
       applyFromGit(BackupFixture.bucket(s3, "git"));
       assertThat(trial.awaitReason("storeclusters/git", "RestoreFailed")).contains("NoSuchBucket");

@@ -42,7 +42,7 @@ final class ScheduledBackupIT {
   private static final int KEPT = 3;
   private static final String SCHEDULE = "storebackupschedules/minutely";
 
-  private final Path folder;
+  private final Path directory;
   private final S3Server s3;
   private final Path bucket;
   private final BackupFixture trial;
@@ -55,10 +55,10 @@ final class ScheduledBackupIT {
   private record Past(
       StoreContents.Read contents, Instant time, long atTime, long earlier, long last) {}
 
-  ScheduledBackupIT(Kubernetes kubernetes, @TempDir Path folder) throws IOException {
+  ScheduledBackupIT(Kubernetes kubernetes, @TempDir Path directory) throws IOException {
     Program.needs("etcd", "etcdctl");
-    this.folder = folder;
-    this.s3 = new S3Server(folder.resolve("s3"));
+    this.directory = directory;
+    this.s3 = new S3Server(directory.resolve("s3"));
     this.bucket = s3.createBucket("backups");
     this.trial = new BackupFixture(kubernetes);
     this.kubernetes = kubernetes;
@@ -95,7 +95,7 @@ final class ScheduledBackupIT {
     restore("earlier", ", at: {revision: %d}".formatted(past.earlier()));
     requireState("earlier", past, past.earlier());
 
-    refuseDamagedBackups("timed", ", at: {time: '%s'}".formatted(past.time()));
+    rejectDamagedBackups("timed", ", at: {time: '%s'}".formatted(past.time()));
     requireState("timed", past, past.atTime());
     assertThat(s3.filter().faults() > 0).isEqualTo(hostile);
   }
@@ -176,13 +176,13 @@ final class ScheduledBackupIT {
   }
 
   private void requireEtcdServes(JsonNode backup, StoreContents origin) throws IOException {
-    Path copy = Files.copy(file(backup), folder.resolve("full.db"));
+    Path copy = Files.copy(file(backup), directory.resolve("full.db"));
     assertThat(Files.size(copy)).isEqualTo(backup.path("sizeBytes").asLong());
     assertThat(Kubernetes.mustSucceed(Program.command("sha256sum", copy.toString())))
         .startsWith(backup.path("sha256").asText() + " ");
     long revision = backup.path("revision").asLong();
     try (var etcd =
-            Backup.serve(Product.ETCD, Files.createDirectory(folder.resolve("etcd")), copy);
+            Backup.serve(Product.ETCD, Files.createDirectory(directory.resolve("etcd")), copy);
         var store = new StoreContents(etcd.member(0).endpoint())) {
       assertThat(store.revision()).isEqualTo(revision);
       assertThat(store.keys(revision)).isEqualTo(origin.keys(revision));
@@ -218,8 +218,8 @@ final class ScheduledBackupIT {
   }
 
   /// Damages every full backup, since an older one could stand in for the newest. Mends them after
-  /// the refusal, so that the next attempt succeeds.
-  private void refuseDamagedBackups(String cluster, String more) throws IOException {
+  /// the rejection, so that the next attempt succeeds.
+  private void rejectDamagedBackups(String cluster, String more) throws IOException {
     List<Path> fulls = BackupFixture.files(bucket, ".db");
     flipOneBit(fulls);
     restore(cluster, more);

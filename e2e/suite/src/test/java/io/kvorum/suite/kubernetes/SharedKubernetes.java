@@ -21,7 +21,7 @@ final class SharedKubernetes implements BeforeAllCallback, ParameterResolver {
   /// Here a missing program leaves the class out; where parameters are resolved it would fail it.
   @Override
   public void beforeAll(ExtensionContext context) {
-    KubernetesTools.folder();
+    KubernetesTools.directory();
   }
 
   @Override
@@ -60,7 +60,7 @@ final class SharedKubernetes implements BeforeAllCallback, ParameterResolver {
     try {
       return LocalKubernetes.start(Files.createTempDirectory("kvorum-" + kind), "--no-sample");
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot make a folder for Kubernetes", e);
+      throw new UncheckedIOException("cannot make a directory for Kubernetes", e);
     }
   }
 }

@@ -25,8 +25,8 @@ final class UpIT {
   private static final int INTERRUPTED = 130;
 
   @Test
-  void up_survivesKill_andLeavesNothingRunning(@TempDir Path folder) throws IOException {
-    Path state = folder.resolve("state");
+  void up_survivesKill_andLeavesNothingRunning(@TempDir Path directory) throws IOException {
+    Path state = directory.resolve("state");
     try (var kubernetes = LocalKubernetes.start(state)) {
       put(kubernetes);
       Chart.OPERATOR.install(kubernetes.kubeconfig(), "clusterDomain: cluster.local", "--wait");

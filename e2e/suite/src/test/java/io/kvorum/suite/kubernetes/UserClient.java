@@ -30,7 +30,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /// An application that has read a user's Secret. Like etcd's Go client, it logs in at first, and
-/// again when a call is refused for lack of a valid token. It repeats that call once.
+/// again when a call is rejected for lack of a valid token. It repeats that call once.
 final class UserClient implements AutoCloseable {
   private static final Set<String> NEEDS_LOGIN =
       Set.of("etcdserver: user name is empty", "etcdserver: invalid auth token");

@@ -30,7 +30,7 @@ final class UserErrorsIT {
 
   private static final Duration BOUND = ClusterFixture.SETTLES;
 
-  /// The CRD accepts it, and only the Pod is refused.
+  /// The CRD accepts it, and only the Pod is rejected.
   private static final String INVALID_POD =
       "{\"podTemplate\":{\"spec\":{\"nodeSelector\":{\"team\":\"not valid!\"}}}}";
 
@@ -170,7 +170,7 @@ final class UserErrorsIT {
 
   @Test
   @Tag("nightly")
-  void editsThatKubernetesRefuses_areToldAndTakenBack() {
+  void editsThatKubernetesRejects_areToldAndTakenBack() {
     kubernetes.apply(classWithoutGrowth("fixed"));
     form("edited", 1, ", storageClassName: fixed");
     kubernetes.patch("edited", "{\"storage\":{\"size\":\"2Gi\"}}");

@@ -43,13 +43,13 @@ final class AllowListsIT {
   /// Behind the preface stands what is no frame, so that the connection ends.
   private static final String HTTP2 = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\nno frame at all";
 
-  @TempDir private static Path folder;
+  @TempDir private static Path directory;
 
   private static Certificates certificates;
 
   @BeforeAll
   static void issue() throws Exception {
-    certificates = new Certificates(folder);
+    certificates = new Certificates(directory);
     for (List<String> shown : SHOWN) {
       certificates.issueAs(shown.get(0), shown.get(1), shown.get(2));
     }
@@ -79,7 +79,7 @@ final class AllowListsIT {
   /// Each certificate, and whether a connection with it stays open.
   private static List<String> taken(Product product, String plane, int port, String rule)
       throws Exception {
-    Path own = Files.createTempDirectory(folder, product.name());
+    Path own = Files.createTempDirectory(directory, product.name());
     boolean onlyHttp2 = product == Product.KVORUM && port == MemberProcess.PEER_PORT;
     String request = onlyHttp2 ? HTTP2 : HTTP1;
     String crl = "--" + (plane.isEmpty() ? "client-" : plane) + "crl-file=";
@@ -104,7 +104,7 @@ final class AllowListsIT {
     try (Program client = connecting.start()) {
       client.write(request.getBytes(StandardCharsets.US_ASCII));
       Await.until(
-          name + " is answered or refused",
+          name + " is answered or rejected",
           BOUND,
           () -> !client.output().isEmpty() || !client.isAlive());
       if (!client.isAlive()) {

@@ -25,13 +25,13 @@ final class ArchiveCommandsIT {
   private static final Duration BOUND = Duration.ofMinutes(5);
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   private final List<String> commonFlags = new ArrayList<>();
 
   @Test
   void kvorumsChain_isProven_andRestoresToEachPoint() throws Exception {
-    String uri = folder.resolve("archive").toString();
+    String uri = directory.resolve("archive").toString();
     try (var from = new MemberCluster(Product.KVORUM, dir("from"), 2).start();
         var contents = new StoreContents(from.member(0).endpoint())) {
       commonFlags.add("--endpoints=" + from.endpoints());
@@ -63,11 +63,11 @@ final class ArchiveCommandsIT {
           succeed("restore", uri, dataDir("earlier"), "--revision=" + revisions.get(1));
       assertThat(earlier.path("revision").asLong()).isEqualTo(revisions.get(1));
       assertThat(earlier.path("leases").asInt()).as("the one that keys have").isOne();
-      newestIsRestoredOnce_andDamageIsRefused(uri, verified, delta);
+      newestIsRestoredOnce_andDamageIsRejected(uri, verified, delta);
     }
   }
 
-  private void newestIsRestoredOnce_andDamageIsRefused(
+  private void newestIsRestoredOnce_andDamageIsRejected(
       String uri, JsonNode verified, JsonNode delta) throws IOException {
     Files.write(file(verified), new byte[1]);
     JsonNode restored = succeed("restore", uri, dataDir("newest"), "--if-missing");
@@ -85,7 +85,7 @@ final class ArchiveCommandsIT {
     assertThat(error.path("message").asText())
         .contains(delta.path("uri").asText() + " is altered")
         .contains("can still be restored is 2 ");
-    assertThat(folder.resolve("never")).doesNotExist();
+    assertThat(directory.resolve("never")).doesNotExist();
   }
 
   @Test
@@ -124,7 +124,7 @@ final class ArchiveCommandsIT {
   @Test
   @Tag("nightly")
   void etcd_isVerified_afterEachBump() throws Exception {
-    String uri = folder.resolve("archive").toString();
+    String uri = directory.resolve("archive").toString();
     JsonNode saved;
     try (var etcd = new MemberCluster(Product.ETCD, dir("from"), 1).start()) {
       etcd.succeed("put", "first", "1");
@@ -152,7 +152,7 @@ final class ArchiveCommandsIT {
   @Test
   @Tag("nightly")
   void restartOfEverything_keepsTheTimeline() throws Exception {
-    String uri = folder.resolve("archive").toString();
+    String uri = directory.resolve("archive").toString();
     try (var store = new MemberCluster(Product.KVORUM, dir("store"), 1).start()) {
       commonFlags.addAll(List.of("--endpoints=" + store.endpoints(), "--writer=w"));
       store.succeed("put", "first", "1");
@@ -176,7 +176,7 @@ final class ArchiveCommandsIT {
     MemberProcess member = to.member(0);
     var words = new ArrayList<>(List.of("restore", uri));
     words.add("--name=" + member.name());
-    words.add("--data-dir=" + member.dataFolder());
+    words.add("--data-dir=" + member.dataDirectory());
     words.add("--initial-cluster=" + to.initialCluster());
     words.add("--initial-cluster-token=suite");
     words.add("--initial-advertise-peer-urls=" + member.peerUrl());
@@ -201,8 +201,8 @@ final class ArchiveCommandsIT {
 
   /// Runs ctl, and returns its result file. It must leave no work file.
   private JsonNode run(int exitCode, String... words) throws IOException {
-    Path result = folder.resolve("result.json");
-    Path work = folder.resolve("work");
+    Path result = directory.resolve("result.json");
+    Path work = directory.resolve("work");
     Program.Launch launch =
         Product.ctl()
             .with(words)
@@ -220,10 +220,10 @@ final class ArchiveCommandsIT {
   }
 
   private String dataDir(String name) {
-    return "--data-dir=" + folder.resolve(name);
+    return "--data-dir=" + directory.resolve(name);
   }
 
   private Path dir(String name) throws IOException {
-    return Files.createDirectory(folder.resolve(name));
+    return Files.createDirectory(directory.resolve(name));
   }
 }

@@ -19,12 +19,12 @@ final class AuthFailureLogIT {
 
   private static final Duration BOUND = Duration.ofMinutes(1);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void connectionsWithoutACertificate() throws Exception {
-    var certificates = new Certificates(folder);
-    try (var cluster = MemberCluster.withTls(Product.KVORUM, folder, 1, certificates)) {
+    var certificates = new Certificates(directory);
+    try (var cluster = MemberCluster.withTls(Product.KVORUM, directory, 1, certificates)) {
       cluster.start();
       MemberProcess member = cluster.member(0);
       for (int port : new int[] {MemberProcess.CLIENT_PORT, MemberProcess.PEER_PORT}) {
@@ -53,7 +53,7 @@ final class AuthFailureLogIT {
 
   @Test
   void wrongPasswords_andAnOpenPeerPort() throws Exception {
-    try (var cluster = new MemberCluster(Product.KVORUM, folder, 1).start("--bcrypt-cost=4")) {
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 1).start("--bcrypt-cost=4")) {
       MemberProcess member = cluster.member(0);
       var etcdctl = new EtcdctlScript(member.endpoint());
       assertThat(etcdctl.run("user add root:r")).startsWith("exit 0");

@@ -20,11 +20,11 @@ final class AutoTlsIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void membersWithoutCertificates_makeTheirOwn() {
-    try (var cluster = new MemberCluster(Product.KVORUM, folder, 3)) {
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 3)) {
       String initial = secure(cluster.initialCluster());
       for (MemberProcess member : cluster.members()) {
         List<String> flags =
@@ -46,7 +46,7 @@ final class AutoTlsIT {
           "the last member has it", BOUND, () -> etcdctl(last, "get", "a").equals("a\nb\n"));
       for (MemberProcess member : cluster.members()) {
         for (String plane : List.of("client", "peer")) {
-          assertThat(member.dataFolder().resolve("fixtures/" + plane + "/cert.pem"))
+          assertThat(member.dataDirectory().resolve("fixtures/" + plane + "/cert.pem"))
               .matches(Files::isRegularFile);
         }
       }
@@ -56,7 +56,7 @@ final class AutoTlsIT {
   /// As while a cluster changes to TLS: one member is dialled by it already, the other not yet.
   @Test
   void peerPortWithBothSchemes_takesEither() {
-    try (var cluster = new MemberCluster(Product.KVORUM, folder, 2)) {
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 2)) {
       String changed = cluster.member(0).peerUrl();
       String initial = cluster.initialCluster().replace(changed, secure(changed));
       for (MemberProcess member : cluster.members()) {

@@ -14,8 +14,8 @@ public final class Backup {
   private Backup() {}
 
   /// Starts one member from a backup.
-  public static MemberCluster serve(Product product, Path folder, Path backup) {
-    var cluster = new MemberCluster(product, folder, 1);
+  public static MemberCluster serve(Product product, Path directory, Path backup) {
+    var cluster = new MemberCluster(product, directory, 1);
     try {
       restore(cluster.member(0), product, cluster.initialCluster(), backup);
       return cluster.start();
@@ -43,7 +43,7 @@ public final class Backup {
         .with(
             backup.toString(),
             "--name=" + member.name(),
-            "--data-dir=" + member.dataFolder(),
+            "--data-dir=" + member.dataDirectory(),
             "--initial-cluster=" + cluster,
             "--initial-cluster-token=suite",
             "--initial-advertise-peer-urls=" + member.peerUrl())

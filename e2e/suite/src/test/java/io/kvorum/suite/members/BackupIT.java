@@ -28,11 +28,11 @@ final class BackupIT {
 
   private static final String ROOT = "--user=root:secret";
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void kvorumsBackup_restoresIntoEtcd() throws IOException {
-    Path backup = folder.resolve("backup.db");
+    Path backup = directory.resolve("backup.db");
     List<Long> revisions;
     StoreContents.Read saved;
     try (var from = new MemberCluster(Product.KVORUM, dir("from"), 1).start();
@@ -46,12 +46,12 @@ final class BackupIT {
         .containsPattern("\"totalSize\":" + (Files.size(backup) - 32) + "[,}]");
     assertHashes(backup, saved);
     restoreAndCompare(Product.ETCD, 1, backup, revisions, saved);
-    damagedFiles_areRefused(backup);
+    damagedFiles_areRejected(backup);
   }
 
   @Test
   void etcdsBackup_restoresIntoThreeMembersOfKvorum() throws IOException {
-    Path backup = folder.resolve("backup.db");
+    Path backup = directory.resolve("backup.db");
     List<Long> revisions;
     StoreContents.Read saved;
     try (var from = new MemberCluster(Product.ETCD, dir("from"), 1).start();
@@ -66,12 +66,12 @@ final class BackupIT {
 
   @Test
   void emptyStores_andSkippedRevisions() throws IOException {
-    Path ours = folder.resolve("ours.db");
+    Path ours = directory.resolve("ours.db");
     try (var from = new MemberCluster(Product.KVORUM, dir("from"), 1).start()) {
       save(from, ours);
     }
     assertThat(status(ours)).contains("\"revision\":0,").contains("\"hash\":");
-    Path etcds = folder.resolve("etcds.db");
+    Path etcds = directory.resolve("etcds.db");
     try (var etcd = new MemberCluster(Product.ETCD, dir("to"), 1)) {
       Backup.restore(etcd.member(0), Product.ETCD, etcd.initialCluster(), ours);
       etcd.start();
@@ -92,7 +92,7 @@ final class BackupIT {
       assertThat(back.succeed("get", "k")).isEqualTo("k\nv\n");
       assertThat(back.etcdctl("get", "k", "--rev=1001").errors())
           .contains("required revision has been compacted");
-      Path again = folder.resolve("again.db");
+      Path again = directory.resolve("again.db");
       save(back, again);
       assertThat(status(again)).contains("\"revision\":1002,");
     }
@@ -103,7 +103,7 @@ final class BackupIT {
   @Test
   @Tag("nightly")
   void manyKeys_restoreIntoEtcd() throws IOException {
-    Path backup = folder.resolve("backup.db");
+    Path backup = directory.resolve("backup.db");
     long revision;
     int hash;
     try (var from =
@@ -129,13 +129,13 @@ final class BackupIT {
 
   @Test
   void usersAndRoles_comeBackInForce() throws IOException {
-    Path ours = folder.resolve("ours.db");
+    Path ours = directory.resolve("ours.db");
     try (var from = new MemberCluster(Product.KVORUM, dir("from"), 1).start()) {
       from.succeed("put", "app/k", "v");
       setUpUsers(from);
       save(from, ours, ROOT);
     }
-    Path etcds = folder.resolve("etcds.db");
+    Path etcds = directory.resolve("etcds.db");
     try (var etcd = new MemberCluster(Product.ETCD, dir("to"), 1)) {
       Backup.restore(etcd.member(0), Product.ETCD, etcd.initialCluster(), ours);
       etcd.start();
@@ -175,9 +175,9 @@ final class BackupIT {
     assertThat(cluster.succeed("user", "list", ROOT)).isEqualTo("alice\nroot\n");
   }
 
-  /// A folder of the test's.
+  /// A directory of the test's.
   private Path dir(String name) throws IOException {
-    return Files.createDirectory(folder.resolve(name));
+    return Files.createDirectory(directory.resolve(name));
   }
 
   private static void save(MemberCluster from, Path backup, String... more) {
@@ -232,24 +232,24 @@ final class BackupIT {
     }
   }
 
-  private void damagedFiles_areRefused(Path backup) throws IOException {
+  private void damagedFiles_areRejected(Path backup) throws IOException {
     byte[] sound = Files.readAllBytes(backup);
-    refused(Arrays.copyOf(sound, sound.length / 2), "snapshot missing hash");
+    rejected(Arrays.copyOf(sound, sound.length / 2), "snapshot missing hash");
     byte[] flipped = sound.clone();
     flipped[sound.length / 2] ^= 1;
-    refused(flipped, "expected sha256 ");
-    refused(Arrays.copyOf(sound, sound.length / 2), "the file is truncated", "--skip-hash-check");
+    rejected(flipped, "expected sha256 ");
+    rejected(Arrays.copyOf(sound, sound.length / 2), "the file is truncated", "--skip-hash-check");
   }
 
-  private void refused(byte[] bytes, String reason, String... more) throws IOException {
-    Path file = Files.write(folder.resolve("damaged.db"), bytes);
-    try (var cluster = new MemberCluster(Product.KVORUM, folder.resolve("never"), 1)) {
+  private void rejected(byte[] bytes, String reason, String... more) throws IOException {
+    Path file = Files.write(directory.resolve("damaged.db"), bytes);
+    try (var cluster = new MemberCluster(Product.KVORUM, directory.resolve("never"), 1)) {
       MemberProcess member = cluster.member(0);
       Program.Result result =
           Backup.restoring(member, Product.KVORUM, cluster.initialCluster(), file, more);
       assertThat(result.exitCode()).isNotZero();
       assertThat(result.errors()).contains("Error: ").contains(reason).hasLineCount(1);
-      assertThat(member.dataFolder().resolve("member/IDENTITY")).doesNotExist();
+      assertThat(member.dataDirectory().resolve("member/IDENTITY")).doesNotExist();
     }
   }
 }

@@ -22,10 +22,10 @@ final class BadInputIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   private MemberProcess member(String name) {
-    return new MemberProcess(Product.KVORUM, name, folder);
+    return new MemberProcess(Product.KVORUM, name, directory);
   }
 
   private static String self(MemberProcess member) {
@@ -33,7 +33,7 @@ final class BadInputIT {
   }
 
   /// Runs the member until it has refused to start.
-  private static void assertRefused(
+  private static void assertRejected(
       MemberProcess member, Program.Launch launch, int exitCode, String text) {
     member.start(launch);
     try (member) {
@@ -75,68 +75,68 @@ final class BadInputIT {
         "--config-file=/nonexistent.yaml | 1 | /nonexistent.yaml",
       })
   void wrongFlags_getOneLineAndAnExitCode(String flag, int exitCode, String text) {
-    Program.Result result = Product.KVORUM.member().in(folder).with(flag.strip()).run(BOUND);
+    Program.Result result = Product.KVORUM.member().in(directory).with(flag.strip()).run(BOUND);
     assertThat(result.exitCode()).isEqualTo(exitCode);
     assertOneLine(result.output() + result.errors(), text);
   }
 
   @Test
-  void dataInUse_isRefused() {
+  void dataInUse_isRejected() {
     MemberProcess holder = member("holder");
     try (holder) {
       holder.start(self(holder), "new");
       holder.awaitHealthy();
       MemberProcess second = member("second");
-      assertRefused(
+      assertRejected(
           second,
-          alone(second, "--data-dir=" + holder.dataFolder()),
+          alone(second, "--data-dir=" + holder.dataDirectory()),
           1,
           "is in use by process " + holder.program().pid());
     }
   }
 
   @Test
-  void dataOfOthers_isRefused() throws IOException {
+  void dataOfOthers_isRejected() throws IOException {
     MemberProcess member = member("member");
     try (member) {
       member.start(self(member), "new");
       member.awaitHealthy();
     }
-    assertRefused(
+    assertRejected(
         member,
         alone(member, "--expect-cluster-id=1234"),
         1,
         "does not match --expect-cluster-id=1234");
 
-    Path format = member.dataFolder().resolve("member/FORMAT");
+    Path format = member.dataDirectory().resolve("member/FORMAT");
     String known = Files.readString(format);
     Files.writeString(format, "99\n");
-    assertRefused(
+    assertRejected(
         member, alone(member), 68, "has format 99, but this version supports formats up to");
     Files.writeString(format, known);
 
-    Path identity = member.dataFolder().resolve("member/IDENTITY");
+    Path identity = member.dataDirectory().resolve("member/IDENTITY");
     byte[] bytes = Files.readAllBytes(identity);
     bytes[bytes.length / 2] ^= 1;
     Files.write(identity, bytes);
-    assertRefused(member, alone(member), 67, identity + " is damaged");
+    assertRejected(member, alone(member), 67, identity + " is damaged");
   }
 
   @Test
-  void dataOfEtcd_isRefused() throws IOException {
+  void dataOfEtcd_isRejected() throws IOException {
     MemberProcess member = member("member");
-    Files.createDirectories(member.dataFolder().resolve("member/wal"));
-    assertRefused(member, alone(member), 1, "contains etcd's data");
+    Files.createDirectories(member.dataDirectory().resolve("member/wal"));
+    assertRejected(member, alone(member), 1, "contains etcd's data");
   }
 
   @Test
   void lostIdentity_isTold() throws Exception {
-    try (var cluster = new MemberCluster(Product.KVORUM, folder, 3).start()) {
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 3).start()) {
       cluster.succeed("put", "k", "v");
       MemberProcess member = cluster.member(2);
       member.program().kill();
-      Path lost = folder.resolve("lost");
-      Files.move(member.dataFolder(), lost);
+      Path lost = directory.resolve("lost");
+      Files.move(member.dataDirectory(), lost);
       Program.Launch launch =
           member
               .launch()
@@ -157,16 +157,16 @@ final class BadInputIT {
       member.start(self(member), "new");
       member.awaitHealthy();
     }
-    Path state = member.dataFolder().resolve("member/state");
-    Files.move(state, folder.resolve("state-moved-away"));
-    assertRefused(member, alone(member), 67, "this member's state database is missing");
+    Path state = member.dataDirectory().resolve("member/state");
+    Files.move(state, directory.resolve("state-moved-away"));
+    assertRejected(member, alone(member), 67, "this member's state database is missing");
   }
 
   /// Native code comes in files: a member that is killed again and again must not leave them
   /// behind.
   @Test
-  void temporaryFolder_isLeftEmpty_andMustTakeFiles() throws IOException {
-    Path temporary = Files.createDirectory(folder.resolve("tmp"));
+  void temporaryDirectory_isLeftEmpty_andMustTakeFiles() throws IOException {
+    Path temporary = Files.createDirectory(directory.resolve("tmp"));
     MemberProcess member = member("member");
     try (member) {
       member.start(withTemporary(alone(member), temporary));
@@ -176,14 +176,14 @@ final class BadInputIT {
     try (Stream<Path> left = Files.list(temporary)) {
       assertThat(left).isEmpty();
     }
-    Path file = Files.createFile(folder.resolve("file"));
-    assertRefused(
+    Path file = Files.createFile(directory.resolve("file"));
+    assertRejected(
         member, withTemporary(alone(member), file), 69, "the temporary directory, " + file);
   }
 
   /// Without the native code that stands beside the jars.
-  private static Program.Launch withTemporary(Program.Launch launch, Path folder) {
+  private static Program.Launch withTemporary(Program.Launch launch, Path directory) {
     return launch.environment(
-        "KVORUM_JAVA_OPTS", "-Djava.library.path=/none -Djava.io.tmpdir=" + folder);
+        "KVORUM_JAVA_OPTS", "-Djava.library.path=/none -Djava.io.tmpdir=" + directory);
   }
 }

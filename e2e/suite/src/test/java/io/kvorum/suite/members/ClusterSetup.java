@@ -69,11 +69,11 @@ record ClusterSetup(int members, boolean tls, Root root, boolean proxied) {
   }
 
   /// A running cluster, whose etcdctl is root's.
-  MemberCluster start(Product product, Path folder) throws Exception {
+  MemberCluster start(Product product, Path directory) throws Exception {
     MemberCluster cluster =
         tls
-            ? MemberCluster.withTls(product, folder, members, new Certificates(folder), proxied)
-            : MemberCluster.plain(product, folder, members, proxied);
+            ? MemberCluster.withTls(product, directory, members, new Certificates(directory), proxied)
+            : MemberCluster.plain(product, directory, members, proxied);
     try {
       cluster.start("--bcrypt-cost=4");
       if (authIsOn()) {

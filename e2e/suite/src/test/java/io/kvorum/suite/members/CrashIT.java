@@ -26,7 +26,7 @@ final class CrashIT {
   private static final int WRITES_PER_ROUND = 150;
   private static final Duration ROUND_BOUND = Duration.ofMinutes(3);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   static Stream<Product> products() {
     return Product.chosen();
@@ -35,7 +35,7 @@ final class CrashIT {
   @ParameterizedTest
   @MethodSource("products")
   void killNineOfAllMembers_losesNothingAcknowledged(Product product) throws Exception {
-    try (var cluster = new MemberCluster(product, folder, 3).start()) {
+    try (var cluster = new MemberCluster(product, directory, 3).start()) {
       List<String> endpoints = cluster.members().stream().map(MemberProcess::endpoint).toList();
       Workload load =
           Workload.start(

@@ -29,20 +29,20 @@ final class DiscoveryIT {
   private static final int SIZE = 2;
   private static final String TOKEN = "/v2/keys/discovery/6c007a14875d53d9bf0ef5a6fc0257c817f0fb83";
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @ParameterizedTest
   @EnumSource(names = {"ETCD", "KVORUM"})
   @Tag("nightly")
   void strangersFormACluster_oneMoreIsTooMany(Product product) throws Exception {
     Product host = product == Product.KVORUM ? Product.OLD_ETCD : Product.KVORUM;
-    Path service = Files.createDirectory(folder.resolve("service"));
+    Path service = Files.createDirectory(directory.resolve("service"));
     var members = new ArrayList<MemberProcess>();
     try (var discovery = new MemberCluster(host, service, 1).start("--enable-v2")) {
       String url = "http://" + discovery.endpoints() + TOKEN;
       put(url + "/_config/size", "value=" + SIZE);
       for (int i = 0; i < SIZE; i++) {
-        var member = new MemberProcess(product, "detcd" + i, folder);
+        var member = new MemberProcess(product, "detcd" + i, directory);
         members.add(member);
         start(member, url);
       }
@@ -57,7 +57,7 @@ final class DiscoveryIT {
       start(first, url);
       first.awaitHealthy();
 
-      try (var late = new MemberProcess(product, "detcd9", folder)) {
+      try (var late = new MemberProcess(product, "detcd9", directory)) {
         start(late, url);
         assertThat(late.program().awaitExit(BOUND)).isNotZero();
         assertThat(late.program().errors() + late.program().output())
@@ -70,34 +70,34 @@ final class DiscoveryIT {
 
   @Test
   void whatIsWrongWithAToken_isSaid() throws Exception {
-    Path service = Files.createDirectory(folder.resolve("service"));
+    Path service = Files.createDirectory(directory.resolve("service"));
     try (var discovery = new MemberCluster(Product.KVORUM, service, 1).start("--enable-v2")) {
       String base = "http://" + discovery.endpoints() + "/v2/keys/tokens/";
-      assertThat(refusal(base + "none")).contains("discovery: size key not found");
+      assertThat(rejection(base + "none")).contains("discovery: size key not found");
       put(base + "words/_config/size", "value=many");
-      assertThat(refusal(base + "words")).contains("discovery: size key is bad").contains("many");
+      assertThat(rejection(base + "words")).contains("discovery: size key is bad").contains("many");
       put(base + "twin/_config/size", "value=2");
       put(base + "twin/1234", "value=d=http://10.0.0.1:2380");
-      assertThat(refusal(base + "twin")).contains("discovery: found duplicate name");
+      assertThat(rejection(base + "twin")).contains("discovery: found duplicate name");
       put(base + "full/_config/size", "value=1");
       put(base + "full/1234", "value=other=http://10.0.0.1:2380");
-      assertThat(refusal(base + "full")).contains("discovery: cluster is full");
-      assertThat(refusal("http://" + discovery.endpoints() + "/health"))
+      assertThat(rejection(base + "full")).contains("discovery: cluster is full");
+      assertThat(rejection("http://" + discovery.endpoints() + "/health"))
           .contains("discovery: ")
           .contains("endpoint");
-      assertThat(refusal(base + "x", "--initial-cluster=d=http://10.0.0.1:2380"))
+      assertThat(rejection(base + "x", "--initial-cluster=d=http://10.0.0.1:2380"))
           .contains("multiple discovery or bootstrap flags are set");
-      assertThat(refusal(base + "x", "--initial-cluster-state=existing"))
+      assertThat(rejection(base + "x", "--initial-cluster-state=existing"))
           .contains("discovery URL should not be set when joining existing initial cluster");
     }
   }
 
   @Test
   void oneThatIsKilledWhileItWaits_findsItself() throws Exception {
-    Path service = Files.createDirectory(folder.resolve("service"));
+    Path service = Files.createDirectory(directory.resolve("service"));
     try (var discovery = new MemberCluster(Product.KVORUM, service, 1).start("--enable-v2");
-        var first = new MemberProcess(Product.KVORUM, "first", folder);
-        var second = new MemberProcess(Product.KVORUM, "second", folder)) {
+        var first = new MemberProcess(Product.KVORUM, "first", directory);
+        var second = new MemberProcess(Product.KVORUM, "second", directory)) {
       String url = "http://" + discovery.endpoints() + TOKEN;
       put(url + "/_config/size", "value=2");
       for (int i = 0; i < 2; i++) {
@@ -113,8 +113,8 @@ final class DiscoveryIT {
     }
   }
 
-  private String refusal(String url, String... more) {
-    try (var member = new MemberProcess(Product.KVORUM, "d", folder)) {
+  private String rejection(String url, String... more) {
+    try (var member = new MemberProcess(Product.KVORUM, "d", directory)) {
       start(member, url, more);
       assertThat(member.program().awaitExit(BOUND)).isEqualTo(1);
       return member.program().errors();
@@ -127,7 +127,7 @@ final class DiscoveryIT {
             .launch()
             .with(
                 "--name=" + member.name(),
-                "--data-dir=" + member.dataFolder(),
+                "--data-dir=" + member.dataDirectory(),
                 "--initial-advertise-peer-urls=" + member.peerUrl(),
                 "--listen-peer-urls=" + member.peerUrl(),
                 "--listen-client-urls=" + member.clientUrl(),

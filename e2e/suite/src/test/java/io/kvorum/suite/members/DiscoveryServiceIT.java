@@ -26,7 +26,7 @@ final class DiscoveryServiceIT {
   private static final int SIZE = 2;
   private static final int PORT = 8087;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   private final String url = "http://" + Loopback.next(PORT) + ":" + PORT;
 
@@ -40,7 +40,7 @@ final class DiscoveryServiceIT {
       String token = curl("-w", "\\n", url + "/new?size=" + SIZE).strip();
       assertThat(token).matches(url + "/[0-9a-f]{32}");
       for (int i = 0; i < SIZE; i++) {
-        var member = new MemberProcess(product, "detcd" + (i + 1), folder);
+        var member = new MemberProcess(product, "detcd" + (i + 1), directory);
         members.add(member);
         start(member, token);
       }
@@ -51,7 +51,7 @@ final class DiscoveryServiceIT {
       assertThat(curl(token))
           .contains("\"dir\":true", "\"value\":\"detcd1=" + members.getFirst().peerUrl() + "\"");
 
-      try (var late = new MemberProcess(product, "detcd9", folder)) {
+      try (var late = new MemberProcess(product, "detcd9", directory)) {
         start(late, token);
         assertThat(late.program().awaitExit(BOUND)).isNotZero();
         assertThat(late.program().errors() + late.program().output())
@@ -109,13 +109,13 @@ final class DiscoveryServiceIT {
   }
 
   private MemberCluster store(Product product) throws Exception {
-    return new MemberCluster(product, Files.createDirectory(folder.resolve("store")), 1).start();
+    return new MemberCluster(product, Files.createDirectory(directory.resolve("store")), 1).start();
   }
 
   private Program service(MemberCluster store, String... more) {
     Program service =
         Product.ctl()
-            .in(folder)
+            .in(directory)
             .with("discovery", "--endpoints=" + store.endpoints())
             .with("--listen-addr=" + url.substring("http://".length()))
             .with(more)
@@ -130,7 +130,7 @@ final class DiscoveryServiceIT {
             .launch()
             .with(
                 "--name=" + member.name(),
-                "--data-dir=" + member.dataFolder(),
+                "--data-dir=" + member.dataDirectory(),
                 "--initial-advertise-peer-urls=" + member.peerUrl(),
                 "--listen-peer-urls=" + member.peerUrl(),
                 "--listen-client-urls=" + member.clientUrl(),

@@ -23,13 +23,13 @@ final class DnsDiscoveryIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   private final List<MemberProcess> members = new ArrayList<>();
 
   private void members(int count) {
     for (int i = 0; i < count; i++) {
-      members.add(new MemberProcess(Product.KVORUM, "infra" + i, folder));
+      members.add(new MemberProcess(Product.KVORUM, "infra" + i, directory));
     }
   }
 
@@ -42,7 +42,7 @@ final class DnsDiscoveryIT {
       int port = ofClients ? MemberProcess.CLIENT_PORT : MemberProcess.PEER_PORT;
       members.forEach(member -> records.add(service + " " + member.name() + " " + port));
     }
-    return new NameServer(folder, hosts, records);
+    return new NameServer(directory, hosts, records);
   }
 
   @Test
@@ -73,7 +73,7 @@ final class DnsDiscoveryIT {
               "Error: dns lookup errors: lookup _etcd-client-ssl-blue._tcp.example.com: no such"
                   + " host and lookup _etcd-client-blue._tcp.example.com: no such host");
 
-      try (var fourth = new MemberProcess(Product.KVORUM, "infra9", folder)) {
+      try (var fourth = new MemberProcess(Product.KVORUM, "infra9", directory)) {
         start(dns, fourth, fourth.peerUrl());
         assertThat(fourth.program().awaitExit(BOUND)).isEqualTo(1);
         assertThat(fourth.program().errors())
@@ -89,7 +89,7 @@ final class DnsDiscoveryIT {
       String endpoint = Loopback.next(MemberProcess.CLIENT_PORT) + ":" + MemberProcess.CLIENT_PORT;
       Program.Launch launch =
           dns.known(Product.KVORUM.member())
-              .in(folder)
+              .in(directory)
               .with(program, "start", "--listen-addr=" + endpoint)
               .with("--discovery-srv=" + NameServer.DOMAIN);
       Program.Result careful = launch.run(BOUND);
@@ -110,7 +110,7 @@ final class DnsDiscoveryIT {
   @Test
   void theSecureRecords_withASuffix_formAClusterOfPeersWithCertificates() throws Exception {
     members(2);
-    var certificates = new Certificates(folder);
+    var certificates = new Certificates(directory);
     try (NameServer dns = names("_etcd-server-ssl-blue._tcp", "_etcd-client-blue._tcp")) {
       for (MemberProcess member : members) {
         String host = member.name() + "." + NameServer.DOMAIN;
@@ -139,7 +139,7 @@ final class DnsDiscoveryIT {
         dns.known(member.launch())
             .with(
                 "--name=" + member.name(),
-                "--data-dir=" + member.dataFolder(),
+                "--data-dir=" + member.dataDirectory(),
                 "--discovery-srv=" + NameServer.DOMAIN,
                 "--initial-advertise-peer-urls=" + peerUrl,
                 "--initial-cluster-token=etcd-cluster-1",
@@ -156,7 +156,7 @@ final class DnsDiscoveryIT {
 
   private Program.Launch launch(NameServer dns, String... words) {
     return dns.known(Product.ctl())
-        .in(folder)
+        .in(directory)
         .with("--discovery-srv=" + NameServer.DOMAIN)
         .with(words);
   }

@@ -43,13 +43,13 @@ final class EtcdProcessBugsIT {
   private static final int LARGE_KEYS = 130;
   private static final int LARGE_VALUE_BYTES = 900_000;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   /// etcd #15247, #12528, and the stale reads of 2026: a leader that had been paused went on as if
   /// it led. It answered reads from what it had, and ended leases that were renewed elsewhere.
   @Test
   void pausedLeader_neitherAnswersStaleReads_norEndsLeases() throws Exception {
-    try (var cluster = new MemberCluster(Product.KVORUM, folder, 3).start()) {
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 3).start()) {
       MemberProcess leader = leader(cluster);
       MemberProcess other =
           cluster.members().stream().filter(member -> member != leader).findFirst().orElseThrow();
@@ -145,7 +145,7 @@ final class EtcdProcessBugsIT {
   /// was applied twice.
   @Test
   void issue14685_killedWhileDefragmenting_nothingIsLostOrDoubled() throws Exception {
-    try (var cluster = new MemberCluster(Product.KVORUM, folder, 1).start()) {
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 1).start()) {
       MemberProcess member = cluster.member(0);
       for (int round = 0; round < ROUNDS; round++) {
         long revision;
@@ -181,18 +181,18 @@ final class EtcdProcessBugsIT {
   }
 
   /// etcd builds an answer in memory whatever its size, and for every client that asks and does not
-  /// read. Here it is sent in pieces, and refused only if its values must be sorted. `OverloadIT`
+  /// read. Here it is sent in pieces, and rejected only if its values must be sorted. `OverloadIT`
   /// has the clients that do not read.
   @Test
   void answersLargerThanMemory_areSentInPieces() throws Exception {
-    try (var cluster = new MemberCluster(Product.KVORUM, folder, 1).withSmallHeaps().start();
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 1).withSmallHeaps().start();
         var client = new StoreClient(cluster.endpoints())) {
       var value = ByteString.copyFrom(new byte[LARGE_VALUE_BYTES]);
       var kv = KVGrpc.newBlockingStub(client.channel()).withMaxInboundMessageSize(1 << 30);
       for (int i = 0; i < LARGE_KEYS; i++) {
         var _ = kv.put(PutRequest.newBuilder().setKey(bytes("large/" + i)).setValue(value).build());
       }
-      assertThat(refusal(kv)).startsWith("RESOURCE_EXHAUSTED kvorum: the response is too large");
+      assertThat(rejection(kv)).startsWith("RESOURCE_EXHAUSTED kvorum: the response is too large");
       Iterator<RangeStreamResponse> pieces = kv.rangeStream(range(0));
       int streamed = 0;
       while (pieces.hasNext()) {
@@ -205,13 +205,13 @@ final class EtcdProcessBugsIT {
     }
   }
 
-  private static String refusal(KVGrpc.KVBlockingStub kv) {
+  private static String rejection(KVGrpc.KVBlockingStub kv) {
     try {
       return "answered: "
           + kv.range(range(0).toBuilder().setSortTarget(RangeRequest.SortTarget.VALUE).build())
               .getKvsCount();
-    } catch (StatusRuntimeException refused) {
-      return refused.getStatus().getCode() + " " + refused.getStatus().getDescription();
+    } catch (StatusRuntimeException rejected) {
+      return rejected.getStatus().getCode() + " " + rejected.getStatus().getDescription();
     }
   }
 

@@ -44,13 +44,13 @@ final class EtcdctlAuthIT {
   private static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void usersRolesAndRights_areThoseOfEtcd() throws IOException {
     var differences = new ArrayList<String>();
-    try (var etcd = new MemberCluster(Product.ETCD, Files.createDirectory(folder("e")), 1);
-        var kvorum = new MemberCluster(Product.KVORUM, Files.createDirectory(folder("k")), 1)) {
+    try (var etcd = new MemberCluster(Product.ETCD, Files.createDirectory(directory("e")), 1);
+        var kvorum = new MemberCluster(Product.KVORUM, Files.createDirectory(directory("k")), 1)) {
       var theirs = new EtcdctlScript(etcd.start(CHEAP).member(0).endpoint());
       var ours = new EtcdctlScript(kvorum.start(CHEAP).member(0).endpoint());
       for (String line : EtcdctlScript.lines(Files.readString(SCRIPT))) {
@@ -65,8 +65,8 @@ final class EtcdctlAuthIT {
     assertThat(differences).isEmpty();
   }
 
-  private Path folder(String name) {
-    return folder.resolve(name);
+  private Path directory(String name) {
+    return directory.resolve(name);
   }
 
   /// Root, and a user who may read and write what begins with `k`.
@@ -87,7 +87,7 @@ final class EtcdctlAuthIT {
 
   @Test
   void watchEnds_withItsUsersRight_andALeaseLivesOn() {
-    try (var cluster = new MemberCluster(Product.KVORUM, folder, 1).start(CHEAP)) {
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 1).start(CHEAP)) {
       var etcdctl = new EtcdctlScript(cluster.member(0).endpoint());
       enable(etcdctl);
       assertThat(etcdctl.run("L = --user=u:u lease grant 8")).contains("granted with TTL(8s)");
@@ -120,7 +120,7 @@ final class EtcdctlAuthIT {
   @Test
   void compaction_isForRootAndForTheClock() {
     try (var cluster =
-        new MemberCluster(Product.KVORUM, folder, 1)
+        new MemberCluster(Product.KVORUM, directory, 1)
             .start(CHEAP, "--auto-compaction-mode=periodic", "--auto-compaction-retention=2s")) {
       var etcdctl = new EtcdctlScript(cluster.member(0).endpoint());
       enable(etcdctl);
@@ -147,7 +147,7 @@ final class EtcdctlAuthIT {
   })
   void jsonWebTokens_areGoodAtEither(String method, String makeKey, String makePublic)
       throws Exception {
-    var keys = new Certificates(Files.createDirectory(folder("keys")));
+    var keys = new Certificates(Files.createDirectory(directory("keys")));
     keys.openssl(makeKey.split(" ", -1));
     keys.openssl(makePublic.split(" ", -1));
     boolean shared = method.startsWith("HS");
@@ -155,10 +155,10 @@ final class EtcdctlAuthIT {
         "--auth-token=jwt,sign-method="
             + method
             + ",ttl=10m,priv-key="
-            + folder("keys/key")
-            + (shared ? "" : ",pub-key=" + folder("keys/public"));
-    try (var etcd = new MemberCluster(Product.ETCD, Files.createDirectory(folder("e")), 1);
-        var kvorum = new MemberCluster(Product.KVORUM, Files.createDirectory(folder("k")), 1)) {
+            + directory("keys/key")
+            + (shared ? "" : ",pub-key=" + directory("keys/public"));
+    try (var etcd = new MemberCluster(Product.ETCD, Files.createDirectory(directory("e")), 1);
+        var kvorum = new MemberCluster(Product.KVORUM, Files.createDirectory(directory("k")), 1)) {
       var contestants = List.of(etcd.start(CHEAP, flag), kvorum.start(CHEAP, flag));
       for (MemberCluster cluster : contestants) {
         enable(new EtcdctlScript(cluster.member(0).endpoint()));
@@ -221,11 +221,11 @@ final class EtcdctlAuthIT {
 
   @Test
   void certificate_isWhoItNames() throws Exception {
-    var certificates = new Certificates(Files.createDirectory(folder("tls")));
+    var certificates = new Certificates(Files.createDirectory(directory("tls")));
     var expected = new ArrayList<String>();
     for (Product product : Product.compared()) {
       try (var member =
-          new MemberProcess(product, "tls", Files.createDirectory(folder(product.name())))) {
+          new MemberProcess(product, "tls", Files.createDirectory(directory(product.name())))) {
         certificates.issue("server", "IP:" + member.address());
         for (String client : List.of("u", "stranger", "root")) {
           certificates.issue(client, "IP:127.0.0.1");

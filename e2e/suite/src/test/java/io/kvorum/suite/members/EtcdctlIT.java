@@ -31,7 +31,7 @@ final class EtcdctlIT {
   private static final Path SCRIPTS =
       ProjectRoot.find().resolve("e2e/suite/src/test/resources/etcdctl");
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   static Stream<ClusterSetup> settings() {
     return ClusterSetup.chosen(ClusterSetup.PLAINEST, ClusterSetup.SAFEST);
@@ -43,11 +43,11 @@ final class EtcdctlIT {
     var differences = new ArrayList<String>();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
         var etcd =
-            setting.direct().start(Product.ETCD, Files.createDirectory(folder.resolve("etcd")));
+            setting.direct().start(Product.ETCD, Files.createDirectory(directory.resolve("etcd")));
         var kvorum =
-            setting.start(Product.KVORUM, Files.createDirectory(folder.resolve("kvorum")));
-        var theirs = script(etcd, folder.resolve("etcd"));
-        var ours = script(kvorum, folder.resolve("kvorum"))) {
+            setting.start(Product.KVORUM, Files.createDirectory(directory.resolve("kvorum")));
+        var theirs = script(etcd, directory.resolve("etcd"));
+        var ours = script(kvorum, directory.resolve("kvorum"))) {
       for (String line : lines(setting)) {
         var awaited = CompletableFuture.supplyAsync(() -> theirs.run(line), threads);
         String actual = ours.run(line);
@@ -77,12 +77,12 @@ final class EtcdctlIT {
   }
 
   /// Through a follower, if there is one: what it can't do itself it hands on.
-  private static EtcdctlScript script(MemberCluster cluster, Path folder) {
+  private static EtcdctlScript script(MemberCluster cluster, Path directory) {
     List<String> ids = EndpointStatusRows.status(cluster);
     int leader = ids.indexOf(EndpointStatusRows.leaders(cluster).getFirst());
     int asked = (leader + 1) % ids.size();
     return new EtcdctlScript(cluster.member(asked).endpoint(), cluster.endpoints(), cluster.flags())
-        .name("DIR", folder.toString())
+        .name("DIR", directory.toString())
         .name("OTHER", ids.get(asked))
         .name("ADDRESS", cluster.member(asked).endpoint());
   }

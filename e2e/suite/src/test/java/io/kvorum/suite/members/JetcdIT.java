@@ -70,7 +70,7 @@ final class JetcdIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   static Stream<Arguments> settings() {
     return Product.chosen()
@@ -82,7 +82,7 @@ final class JetcdIT {
   @ParameterizedTest(name = "{0}: {1}")
   @MethodSource("settings")
   void everyCall_isServed(Product product, ClusterSetup setting) throws Exception {
-    try (var cluster = setting.start(product, folder);
+    try (var cluster = setting.start(product, directory);
         Client client = asRoot(cluster, setting).build()) {
       keysAndValues(client.getKVClient());
       transactions(client.getKVClient());
@@ -241,15 +241,15 @@ final class JetcdIT {
     assertThat(created.getPutResponses()).hasSize(1);
     assertThat(keys(created.getGetResponses().getFirst())).containsExactly("txn");
     assertThat(created.getTxnResponses().getFirst().isSucceeded()).isTrue();
-    TxnResponse refused =
+    TxnResponse rejected =
         done(
             kv.txn()
                 .If(new Cmp(bytes("txn"), Cmp.Op.GREATER, CmpTarget.modRevision(1_000_000)))
                 .Then(Op.put(bytes("txn"), bytes("2"), put))
                 .Else(Op.delete(bytes("txn"), DeleteOption.DEFAULT))
                 .commit());
-    assertThat(refused.isSucceeded()).isFalse();
-    assertThat(refused.getDeleteResponses().getFirst().getDeleted()).isEqualTo(1);
+    assertThat(rejected.isSucceeded()).isFalse();
+    assertThat(rejected.getDeleteResponses().getFirst().getDeleted()).isEqualTo(1);
   }
 
   private static void watches(Client client) throws Exception {
@@ -514,7 +514,7 @@ final class JetcdIT {
           .hasMessageContaining("etcdserver: permission denied");
       assertThatThrownBy(() -> done(asNobody.getKVClient().get(bytes("u/k"))))
           .message()
-          .containsAnyOf(refusalsOfNobody(setting));
+          .containsAnyOf(rejectionsOfNobody(setting));
       rightsAreThoseOfTheMoment(asUser, asRoot.getAuthClient());
       done(asRoot.getAuthClient().authDisable());
       done(asNobody.getKVClient().put(bytes("x"), bytes("open again")));
@@ -523,7 +523,7 @@ final class JetcdIT {
 
   /// Through a proxy a caller's certificate is the proxy's, which names nobody: to etcd that is an
   /// unknown user, to Kvorum none.
-  private static String[] refusalsOfNobody(ClusterSetup setting) {
+  private static String[] rejectionsOfNobody(ClusterSetup setting) {
     String unknown = "etcdserver: permission denied";
     String nobody = "etcdserver: user name is empty";
     if (setting.tls() && setting.proxied()) {

@@ -22,14 +22,14 @@ final class LockIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  @TempDir private static Path folder;
+  @TempDir private static Path directory;
 
   /// For contenders that are programs.
   private static MemberCluster cluster;
 
   @BeforeAll
   static void start() {
-    cluster = new MemberCluster(Product.KVORUM, folder, 1).start();
+    cluster = new MemberCluster(Product.KVORUM, directory, 1).start();
   }
 
   @AfterAll
@@ -45,7 +45,7 @@ final class LockIT {
   }
 
   private static List<String> told(Product product, int members) throws Exception {
-    Path home = Files.createDirectory(folder.resolve(product + "-" + members));
+    Path home = Files.createDirectory(directory.resolve(product + "-" + members));
     try (var fresh = new MemberCluster(product, home, members).start();
         var conversation =
             new LockScript(fresh.members().stream().map(MemberProcess::endpoint).toList())) {

@@ -275,8 +275,8 @@ final class LockScript implements AutoCloseable {
     try {
       return future.orTimeout(BOUND.toMillis(), TimeUnit.MILLISECONDS).join();
     } catch (java.util.concurrent.CompletionException e) {
-      if (e.getCause() instanceof StatusRuntimeException refused) {
-        throw refused;
+      if (e.getCause() instanceof StatusRuntimeException rejected) {
+        throw rejected;
       }
       throw e;
     }

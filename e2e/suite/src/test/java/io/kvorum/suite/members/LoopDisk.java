@@ -50,12 +50,12 @@ final class LoopDisk implements AutoCloseable {
   private final Path root;
   private final Thread atExit = new Thread(this::detach);
 
-  /// Mounts a new file system on a new directory in `folder`.
-  LoopDisk(Path folder) throws IOException {
+  /// Mounts a new file system on a new directory in `directory`.
+  LoopDisk(Path directory) throws IOException {
     if (!Files.isWritable(Path.of("/dev/loop-control"))) {
       Program.skipTest("a power cut needs root and loop devices");
     }
-    root = Files.createTempDirectory(folder, "disk").toRealPath();
+    root = Files.createTempDirectory(directory, "disk").toRealPath();
     image = Path.of(root + ".img");
     run("mkfs.ext4", "-q", "-b", "4096", image.toString(), SIZE);
     mount();

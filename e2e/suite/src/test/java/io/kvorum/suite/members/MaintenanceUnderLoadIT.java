@@ -35,7 +35,7 @@ final class MaintenanceUnderLoadIT {
   private static final Duration BOUND = Duration.ofMinutes(2);
   private static final Duration HANDSHAKE_BOUND = Duration.ofMinutes(2);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   static Stream<Product> products() {
     return Product.chosen();
@@ -44,15 +44,15 @@ final class MaintenanceUnderLoadIT {
   @ParameterizedTest
   @MethodSource("products")
   void upkeepUnderLoad_failsNoRequest(Product product) throws Exception {
-    var certificates = new Certificates(folder);
-    try (var cluster = MemberCluster.withTls(product, folder, 3, certificates).start()) {
+    var certificates = new Certificates(directory);
+    try (var cluster = MemberCluster.withTls(product, directory, 3, certificates).start()) {
       List<String> endpoints = cluster.members().stream().map(MemberProcess::endpoint).toList();
       SslContext tls = tls(certificates);
       Workload load =
           Workload.start(
               CLIENTS, "upkeep/", PAUSE, () -> endpoints, endpoint -> client(endpoint, tls));
       awaitWrites(load);
-      String backup = folder.resolve("backup.db").toString();
+      String backup = directory.resolve("backup.db").toString();
       cluster.succeedAt(endpoints.getFirst(), "snapshot", "save", backup);
       awaitWrites(load);
       for (String endpoint : endpoints) {

@@ -26,7 +26,7 @@ final class ManualBootstrapIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   static Stream<Product> products() {
     return Product.chosen();
@@ -35,7 +35,7 @@ final class ManualBootstrapIT {
   @ParameterizedTest
   @MethodSource("products")
   void threeShells_thenAFourthMemberComesAndGoes(Product product) throws IOException {
-    try (var cluster = new MemberCluster(product, folder, 3)) {
+    try (var cluster = new MemberCluster(product, directory, 3)) {
       startEachInItsOwnWay(cluster);
       cluster.members().forEach(MemberProcess::awaitHealthy);
       cluster.succeed("put", "before", "the fourth");
@@ -79,7 +79,7 @@ final class ManualBootstrapIT {
       int equals = flag.indexOf('=');
       yaml.append(flag, 0, equals).append(": ").append(flag.substring(equals + 1)).append('\n');
     }
-    Path file = Files.writeString(folder.resolve("config.yaml"), yaml);
+    Path file = Files.writeString(directory.resolve("config.yaml"), yaml);
     third.start(third.launch().with("--config-file", file.toString()));
   }
 
@@ -88,7 +88,7 @@ final class ManualBootstrapIT {
   }
 
   private static MemberProcess join(MemberCluster cluster) {
-    // etcd refuses a change while it has not seen all members for a while.
+    // etcd rejects a change while it has not seen all members for a while.
     MemberProcess fourth = cluster.newMember("infra3");
     cluster.members().remove(fourth);
     var added = new String[1];

@@ -21,7 +21,7 @@ public final class MemberCluster implements AutoCloseable {
   private static final int LAST_WORDS = 4_000;
 
   private final Product product;
-  private final Path folder;
+  private final Path directory;
   private final @Nullable Certificates certificates;
   private final List<MemberProcess> members = new ArrayList<>();
 
@@ -31,42 +31,42 @@ public final class MemberCluster implements AutoCloseable {
   /// Who etcdctl says it is.
   private List<String> identity = List.of();
 
-  public MemberCluster(Product product, Path folder, int size) {
-    this(product, folder, size, null, product.isReachedThroughProxies());
+  public MemberCluster(Product product, Path directory, int size) {
+    this(product, directory, size, null, product.isReachedThroughProxies());
   }
 
   private MemberCluster(
       Product product,
-      Path folder,
+      Path directory,
       int size,
       @Nullable Certificates certificates,
       boolean proxied) {
     this.product = product;
-    this.folder = folder;
+    this.directory = directory;
     this.certificates = certificates;
     for (int i = 0; i < size; i++) {
-      members.add(new MemberProcess(product, "infra" + i, folder, certificates, proxied));
+      members.add(new MemberProcess(product, "infra" + i, directory, certificates, proxied));
     }
   }
 
   /// Members in plaintext.
   ///
   /// @param proxied whether each has a proxy before it
-  public static MemberCluster plain(Product product, Path folder, int size, boolean proxied) {
-    return new MemberCluster(product, folder, size, null, proxied);
+  public static MemberCluster plain(Product product, Path directory, int size, boolean proxied) {
+    return new MemberCluster(product, directory, size, null, proxied);
   }
 
   /// Members that ask everybody for a certificate; `client` and `root` are such.
   public static MemberCluster withTls(
-      Product product, Path folder, int size, Certificates certificates) throws Exception {
-    return withTls(product, folder, size, certificates, product.isReachedThroughProxies());
+      Product product, Path directory, int size, Certificates certificates) throws Exception {
+    return withTls(product, directory, size, certificates, product.isReachedThroughProxies());
   }
 
   /// @param proxied whether each has a proxy before it, which asks for certificates as well
   static MemberCluster withTls(
-      Product product, Path folder, int size, Certificates certificates, boolean proxied)
+      Product product, Path directory, int size, Certificates certificates, boolean proxied)
       throws Exception {
-    var cluster = new MemberCluster(product, folder, size, certificates, proxied);
+    var cluster = new MemberCluster(product, directory, size, certificates, proxied);
     for (String client : List.of("client", "root")) {
       certificates.issue(client, "IP:127.0.0.1");
       certificates.rewriteKey(client, client + "-pkcs8");
@@ -93,7 +93,7 @@ public final class MemberCluster implements AutoCloseable {
 
   /// A member that is not part of the cluster yet.
   MemberProcess newMember(String name) {
-    var member = new MemberProcess(product, name, folder);
+    var member = new MemberProcess(product, name, directory);
     members.add(member);
     return member;
   }

@@ -38,7 +38,7 @@ public final class MemberProcess implements AutoCloseable {
   private final Product product;
   private final String name;
   private final String address = Loopback.next(CLIENT_PORT, PEER_PORT, METRICS_PORT);
-  private final Path folder;
+  private final Path directory;
 
   /// Where the other members find it: its own address, or a name.
   private final String peerHost;
@@ -48,8 +48,8 @@ public final class MemberProcess implements AutoCloseable {
   private @Nullable Program program;
   private boolean heapIsSmall;
 
-  MemberProcess(Product product, String name, Path folder) {
-    this(product, name, folder, null, product.isReachedThroughProxies());
+  MemberProcess(Product product, String name, Path directory) {
+    this(product, name, directory, null, product.isReachedThroughProxies());
   }
 
   /// A member that speaks TLS with everybody: its certificate is `<name>`, signed by `ca`.
@@ -58,29 +58,29 @@ public final class MemberProcess implements AutoCloseable {
   MemberProcess(
       Product product,
       String name,
-      Path folder,
+      Path directory,
       @Nullable Certificates certificates,
       boolean proxied) {
-    this.proxy = proxied ? new ProxyProcess(folder) : null;
+    this.proxy = proxied ? new ProxyProcess(directory) : null;
     this.product = product;
     this.certificates = certificates;
     this.name = name;
-    this.folder = folder;
+    this.directory = directory;
     this.peerHost = address;
   }
 
-  private MemberProcess(String name, Path folder, String peerHost) {
+  private MemberProcess(String name, Path directory, String peerHost) {
     this.proxy = null;
     this.product = Product.KVORUM;
     this.certificates = null;
     this.name = name;
-    this.folder = folder;
+    this.directory = directory;
     this.peerHost = peerHost;
   }
 
   /// A member that the others find by a name.
-  public static MemberProcess named(String name, Path folder, String peerHost) {
-    return new MemberProcess(name, folder, peerHost);
+  public static MemberProcess named(String name, Path directory, String peerHost) {
+    return new MemberProcess(name, directory, peerHost);
   }
 
   public String name() {
@@ -140,15 +140,15 @@ public final class MemberProcess implements AutoCloseable {
     }
   }
 
-  public Path dataFolder() {
-    return folder.resolve(name);
+  public Path dataDirectory() {
+    return directory.resolve(name);
   }
 
   /// The flags of the tutorials; `dashes` is what stands before each, and joins name and value.
   public List<String> flags(String dashes, boolean joined, String cluster, String state) {
     var flags = new ArrayList<String>();
     add(flags, dashes, joined, "name", name);
-    add(flags, dashes, joined, "data-dir", dataFolder().toString());
+    add(flags, dashes, joined, "data-dir", dataDirectory().toString());
     add(flags, dashes, joined, "listen-client-urls", scheme() + ownEndpoint());
     add(flags, dashes, joined, "advertise-client-urls", clientUrl());
     add(flags, dashes, joined, "listen-peer-urls", scheme() + address + ":" + PEER_PORT);
@@ -185,7 +185,7 @@ public final class MemberProcess implements AutoCloseable {
 
   /// A launch with the product's program, to be given flags or environment.
   public Program.Launch launch() {
-    Program.Launch launch = product.member().in(folder);
+    Program.Launch launch = product.member().in(directory);
     return heapIsSmall ? launch.environment("KVORUM_JAVA_OPTS", "-Xmx256m") : launch;
   }
 

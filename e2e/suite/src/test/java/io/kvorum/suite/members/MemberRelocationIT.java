@@ -29,11 +29,11 @@ final class MemberRelocationIT {
   private static final Duration PACE = Duration.ofMillis(Effort.choose(100, 5));
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void migratedAndReplacedMembers_loseNothing() throws Exception {
-    try (var cluster = new MemberCluster(Product.KVORUM, folder, 3).start()) {
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 3).start()) {
       var endpoints = new AtomicReference<List<String>>(endpoints(cluster));
       Workload load = Workload.start(CLIENTS, "move/", PACE, endpoints::get);
       awaitWrites(load);
@@ -69,7 +69,7 @@ final class MemberRelocationIT {
     MemberProcess moved = cluster.newMember(old.name() + "-moved");
     cluster.members().remove(moved);
     Program.Result copy =
-        Program.command("cp", "-a", old.dataFolder().toString(), moved.dataFolder().toString())
+        Program.command("cp", "-a", old.dataDirectory().toString(), moved.dataDirectory().toString())
             .run(BOUND);
     assertThat(copy.errors()).isEmpty();
     retried(cluster, "member", "update", id, "--peer-urls=" + moved.peerUrl());
@@ -115,7 +115,7 @@ final class MemberRelocationIT {
         .orElseThrow();
   }
 
-  /// A change of members is refused while the cluster has not heard of all for a while.
+  /// A change of members is rejected while the cluster has not heard of all for a while.
   private static void retried(MemberCluster cluster, String... command) {
     var errors = new String[1];
     try {

@@ -109,11 +109,11 @@ final class MetricValuesIT {
 
   @Test
   @Tag("nightly")
-  void values_followThoseOfEtcd(@TempDir Path etcdFolder, @TempDir Path ourFolder)
+  void values_followThoseOfEtcd(@TempDir Path etcdDirectory, @TempDir Path ourDirectory)
       throws IOException {
     List<Rule> rules = rules();
-    try (var etcdStory = new MetricsScenario(Product.ETCD, etcdFolder);
-        var ourStory = new MetricsScenario(Product.KVORUM, ourFolder)) {
+    try (var etcdStory = new MetricsScenario(Product.ETCD, etcdDirectory);
+        var ourStory = new MetricsScenario(Product.KVORUM, ourDirectory)) {
       var etcd = new Readings(etcdStory);
       var ours = new Readings(ourStory);
       for (MetricsScenario.Step step : MetricsScenario.STEPS) {

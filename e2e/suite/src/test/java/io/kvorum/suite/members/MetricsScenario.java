@@ -77,13 +77,13 @@ final class MetricsScenario implements AutoCloseable {
           new Step("lost quorum", false, MetricsScenario::loseQuorum));
 
   private final MemberCluster cluster;
-  private final Path folder;
+  private final Path directory;
   private final Map<String, String> ids = new TreeMap<>();
   private final List<Program> clients = new ArrayList<>();
 
-  MetricsScenario(Product product, Path folder) {
-    this.cluster = MemberCluster.plain(product, folder, 3, false);
-    this.folder = folder;
+  MetricsScenario(Product product, Path directory) {
+    this.cluster = MemberCluster.plain(product, directory, 3, false);
+    this.directory = directory;
   }
 
   private void start() {
@@ -148,7 +148,7 @@ final class MetricsScenario implements AutoCloseable {
         "compact 5 --physical",
         "defrag",
         "endpoint hashkv",
-        "snapshot save " + folder.resolve("backup"),
+        "snapshot save " + directory.resolve("backup"),
         "user add a:a",
         "role add a");
     try (var client = new StoreClient(cluster.member(0).endpoint(), BOUND)) {

@@ -30,7 +30,7 @@ final class MigrateIT {
       Integer.getInteger("suite.migrate.seconds", Effort.choose(0, 1_800));
   private static final String EQUAL = "the standby equals its source";
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void oldEtcd_comesWithRevisionsLeasesAndUsers_andGoesBack() throws Exception {
@@ -64,7 +64,7 @@ final class MigrateIT {
       StoreContents.Read moved = read(etcd, revisions);
       assertThat(moved.keys().get(revisions.getLast())).hasSizeGreaterThan(BusyStore.KEYS / 2);
       assertEqual(read(kvorum, revisions), moved);
-      Path ours = folder.resolve("ours.db");
+      Path ours = directory.resolve("ours.db");
       kvorum.succeed("snapshot", "save", ours.toString());
       restored(Product.ETCD, ours, revisions, moved);
       usersAreThere(kvorum);
@@ -120,7 +120,7 @@ final class MigrateIT {
       // The agents must not see the new history before it is the longer one.
       agents.forEach(agent -> agent.signal("STOP"));
       etcd.member(0).program().kill();
-      Files.move(etcd.member(0).dataFolder(), folder.resolve("wiped"));
+      Files.move(etcd.member(0).dataDirectory(), directory.resolve("wiped"));
       etcd.start();
       source.writeBeyond(last);
       agents.forEach(agent -> agent.signal("CONT"));
@@ -142,7 +142,7 @@ final class MigrateIT {
               "restore",
               from.endpoints(),
               "--from-store",
-              "--data-dir=" + member.dataFolder(),
+              "--data-dir=" + member.dataDirectory(),
               "--name=" + member.name(),
               "--initial-cluster=" + to.initialCluster(),
               "--initial-cluster-token=suite",
@@ -158,7 +158,7 @@ final class MigrateIT {
             from.endpoints(),
             "--endpoints=" + to.endpoints(),
             "--node=" + node,
-            "--work-dir=" + folder)
+            "--work-dir=" + directory)
         .start();
   }
 
@@ -233,7 +233,7 @@ final class MigrateIT {
   }
 
   private Path dir(String name) throws IOException {
-    return Files.createDirectory(folder.resolve(name));
+    return Files.createDirectory(directory.resolve(name));
   }
 
   private static void succeed(Program.Launch launch) {

@@ -28,7 +28,7 @@ final class NameServer implements AutoCloseable {
 
   /// @param hosts addresses by the names in the domain
   /// @param services lines as `_etcd-server._tcp infra0 2380`
-  NameServer(Path folder, Map<String, String> hosts, List<String> services) throws IOException {
+  NameServer(Path directory, Map<String, String> hosts, List<String> services) throws IOException {
     hosts.forEach((name, host) -> this.hosts.put(name + "." + DOMAIN, host));
     this.hosts.forEach((name, host) -> records.add("--host-record=" + name + "," + host));
     for (String service : services) {
@@ -37,7 +37,7 @@ final class NameServer implements AutoCloseable {
           "--srv-host=%s.%s,%s.%s,%s"
               .formatted(words.get(0), DOMAIN, words.get(1), DOMAIN, words.get(2)));
     }
-    hostsFile = folder.resolve("hosts");
+    hostsFile = directory.resolve("hosts");
     var lines = new ArrayList<String>();
     this.hosts.forEach((name, host) -> lines.add(host + " " + name));
     Files.write(hostsFile, lines);

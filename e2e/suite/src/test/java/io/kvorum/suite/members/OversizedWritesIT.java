@@ -60,11 +60,11 @@ final class OversizedWritesIT {
   private static final ByteString FROM = ByteString.copyFromUtf8("wide/");
   private static final ByteString TO = ByteString.copyFromUtf8("wide0");
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void changesWiderThanMemory_areApplied_byAllMembers() throws Exception {
-    try (var cluster = new MemberCluster(Product.KVORUM, folder, 3).withSmallHeaps().start();
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 3).withSmallHeaps().start();
         var client = new StoreClient(cluster.member(0).endpoint())) {
       var kv = KVGrpc.newBlockingStub(client.channel()).withMaxInboundMessageSize(MAX_MESSAGE);
       fill(client, kv);
@@ -72,12 +72,12 @@ final class OversizedWritesIT {
       var whole = new Deletions(client, false);
 
       var reading = TxnRequest.newBuilder().addSuccess(put("beside", ByteString.EMPTY, 0));
-      // The answer is over twice the heap. Many more ranges would be refused before they are
+      // The answer is over twice the heap. Many more ranges would be rejected before they are
       // applied.
       for (int i = 0; i < 4; i++) {
         reading.addSuccess(RequestOp.newBuilder().setRequestRange(all()));
       }
-      assertThat(refusal(() -> kv.txn(reading.build()))).isEqualTo(APPLIED_UNANSWERED);
+      assertThat(rejection(() -> kv.txn(reading.build()))).isEqualTo(APPLIED_UNANSWERED);
       assertThat(client.get("beside", false).getCount()).isEqualTo(1);
 
       // The keys of a lease, while one member dies in the middle of it or next to it.
@@ -89,7 +89,7 @@ final class OversizedWritesIT {
           "the lease is gone",
           BOUND,
           () ->
-              refusal(() -> LeaseGrpc.newBlockingStub(client.channel()).leaseRevoke(revocation))
+              rejection(() -> LeaseGrpc.newBlockingStub(client.channel()).leaseRevoke(revocation))
                   .equals("NOT_FOUND etcdserver: requested lease not found"));
       assertThat(count(kv)).isEqualTo(KEYS - KEYS / ATTACHED);
       cluster.member(2).start(cluster.initialCluster(), "new");
@@ -149,11 +149,11 @@ final class OversizedWritesIT {
     return DeleteRangeRequest.newBuilder().setKey(FROM).setRangeEnd(TO).setPrevKv(true).build();
   }
 
-  private static String refusal(Supplier<?> call) {
+  private static String rejection(Supplier<?> call) {
     try {
       return "answered: " + call.get();
-    } catch (StatusRuntimeException refused) {
-      return refused.getStatus().getCode() + " " + refused.getStatus().getDescription();
+    } catch (StatusRuntimeException rejected) {
+      return rejected.getStatus().getCode() + " " + rejected.getStatus().getDescription();
     }
   }
 

@@ -70,9 +70,9 @@ final class PowerCutCluster implements AutoCloseable {
     this.random = random;
   }
 
-  void create(Path folder) throws IOException {
+  void create(Path directory) throws IOException {
     for (int i = 0; i < 3; i++) {
-      hosts.add(new PowerCutHost(folder, "infra" + i));
+      hosts.add(new PowerCutHost(directory, "infra" + i));
     }
     start(hosts);
   }
@@ -166,7 +166,7 @@ final class PowerCutCluster implements AutoCloseable {
     try (var client = client(host)) {
       rewriteKeys(client);
       int before = host.syncs().size();
-      // A flush and a merge each sync at least a table, its folder and the manifest.
+      // A flush and a merge each sync at least a table, its directory and the manifest.
       int wanted = random.nextInt(1, 7);
       Future<?> call = defragment(client);
       host.awaitSyncs(syncs ->
@@ -214,7 +214,7 @@ final class PowerCutCluster implements AutoCloseable {
   private void releaseLogs(List<PowerCutHost> running) throws Exception {
     var segments = new ArrayList<Path>();
     for (PowerCutHost host : running) {
-      try (Stream<Path> files = Files.list(host.member().dataFolder().resolve("member/log"))) {
+      try (Stream<Path> files = Files.list(host.member().dataDirectory().resolve("member/log"))) {
         files.filter(file -> file.toString().endsWith(".log")).forEach(segments::add);
       }
     }

@@ -26,9 +26,9 @@ final class PowerCutHost implements AutoCloseable {
   private final MemberProcess member;
   private String injection = "delay_enter=30ms";
 
-  PowerCutHost(Path folder, String name) throws IOException {
-    trace = Files.createTempDirectory(folder, "trace").resolve("syncs");
-    disk = new LoopDisk(folder);
+  PowerCutHost(Path directory, String name) throws IOException {
+    trace = Files.createTempDirectory(directory, "trace").resolve("syncs");
+    disk = new LoopDisk(directory);
     member = new MemberProcess(Product.KVORUM, name, disk.root(), null, false);
   }
 
@@ -115,7 +115,7 @@ final class PowerCutHost implements AutoCloseable {
   List<String> files(String regex) throws IOException {
     try (Stream<Path> files = Files.walk(disk.root())) {
       return files
-          .map(file -> member.dataFolder().relativize(file).toString())
+          .map(file -> member.dataDirectory().relativize(file).toString())
           .filter(file -> file.matches(regex))
           .toList();
     }

@@ -40,7 +40,7 @@ final class PowerCutIT {
   /// How many of a restore's syncs each seed hits. A large number means all of them.
   private static final int RESTORE_CUTS = Integer.getInteger("suite.cuts", 3);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @ParameterizedTest
   @EnumSource
@@ -49,7 +49,7 @@ final class PowerCutIT {
         1,
         random -> {
           try (var cluster = new PowerCutCluster(random)) {
-            cluster.create(folder);
+            cluster.create(directory);
             try (var client = new StockGoClient(cluster.endpoints());
                 var writers = FreshKeyWriters.start(client, "fresh/", WRITE_PAUSE)) {
               writers.awaitWrites(100);
@@ -75,9 +75,9 @@ final class PowerCutIT {
     Seeds.forEach(
         1,
         random -> {
-          try (var restore = new PowerCutRestore(way, folder)) {
+          try (var restore = new PowerCutRestore(way, directory)) {
             var syncs = new ArrayList<Integer>();
-            try (var host = new PowerCutHost(folder, "whole")) {
+            try (var host = new PowerCutHost(directory, "whole")) {
               IntStream.rangeClosed(1, restore.complete(host)).forEach(syncs::add);
             }
             Collections.shuffle(syncs, random);
@@ -95,7 +95,7 @@ final class PowerCutIT {
   /// A hit: the restore has begun to write, and has not reported its success.
   private boolean cutRestore(PowerCutRestore restore, int sync, boolean commitJournal)
       throws Exception {
-    try (var host = new PowerCutHost(folder, "interrupted")) {
+    try (var host = new PowerCutHost(directory, "interrupted")) {
       restore.begin(host);
       host.awaitSyncs(syncs -> syncs.size() >= sync);
       PowerCutHost.cut(List.of(host), commitJournal);
@@ -111,8 +111,8 @@ final class PowerCutIT {
     Seeds.forEach(
         1,
         random -> {
-          try (var restore = new PowerCutRestore(PowerCutRestore.Way.IMPORT, folder);
-              var host = new PowerCutHost(folder, "standby");
+          try (var restore = new PowerCutRestore(PowerCutRestore.Way.IMPORT, directory);
+              var host = new PowerCutHost(directory, "standby");
               var client = new StockGoClient(List.of(restore.source()));
               var source = new StoreContents(restore.source());
               var standby = new StoreContents(host.member().endpoint())) {
@@ -126,7 +126,7 @@ final class PowerCutIT {
                         restore.source(),
                         "--endpoints=" + host.member().endpoint(),
                         "--node=a",
-                        "--work-dir=" + folder);
+                        "--work-dir=" + directory);
             long restored = standby.revision();
             try (var writers = FreshKeyWriters.start(client, "fresh/", WRITE_PAUSE)) {
               long imported;
@@ -156,7 +156,7 @@ final class PowerCutIT {
   @Test
   void withoutSyncs_acknowledgedWritesAreLost() throws Exception {
     try (var cluster = new PowerCutCluster(new SplittableRandom(1))) {
-      cluster.create(folder);
+      cluster.create(directory);
       cluster.hosts().forEach(PowerCutHost::omitSyncs);
       cluster.start(cluster.hosts());
       // Only the writes are at stake, so that the members can start again.
@@ -174,8 +174,8 @@ final class PowerCutIT {
 
   @Test
   void withoutSyncs_aFinishedRestoreIsLost() throws IOException {
-    try (var restore = new PowerCutRestore(PowerCutRestore.Way.RESTORE, folder);
-        var host = new PowerCutHost(folder, "unsynced")) {
+    try (var restore = new PowerCutRestore(PowerCutRestore.Way.RESTORE, directory);
+        var host = new PowerCutHost(directory, "unsynced")) {
       host.omitSyncs();
       assertThatThrownBy(() -> restore.complete(host))
           .hasMessageContaining("the restored revision");
@@ -185,7 +185,7 @@ final class PowerCutIT {
   /// The disk lies on another, which is all that a broken check could shut down.
   @Test
   void diskThatIsNotMounted_isNotShutDown() throws IOException {
-    try (var outer = new LoopDisk(folder)) {
+    try (var outer = new LoopDisk(directory)) {
       var inner = new LoopDisk(outer.root());
       inner.close();
       assertThatThrownBy(inner::shutDown).rootCause().hasMessageContaining(" is not on ");

@@ -24,7 +24,7 @@ final class PowerCutRestore implements AutoCloseable {
   }
 
   private final Way way;
-  private final Path folder;
+  private final Path directory;
   private final Path backup;
   private final EtcdServer etcd;
   private final List<Long> revisions;
@@ -32,9 +32,9 @@ final class PowerCutRestore implements AutoCloseable {
 
   PowerCutRestore(Way way, Path parent) throws IOException {
     this.way = way;
-    folder = Files.createTempDirectory(parent, "source");
-    backup = folder.resolve("backup.db");
-    etcd = new EtcdServer(folder);
+    directory = Files.createTempDirectory(parent, "source");
+    backup = directory.resolve("backup.db");
+    etcd = new EtcdServer(directory);
     try (var contents = new StoreContents(source())) {
       revisions = contents.fill();
       expected = contents.read(revisions);
@@ -56,7 +56,7 @@ final class PowerCutRestore implements AutoCloseable {
       case RESTORE -> restore(host, backup.toString());
       case IMPORT -> restore(host, source(), "--from-store");
       case TAKEOVER -> {
-        if (Files.notExists(host.member().dataFolder())) {
+        if (Files.notExists(host.member().dataDirectory())) {
           Backup.restore(host.member(), Product.ETCD, host.peer(), backup);
           host.disk().sync();
         }
@@ -74,8 +74,8 @@ final class PowerCutRestore implements AutoCloseable {
             .with(source)
             .with(
                 "--if-missing",
-                "--work-dir=" + folder,
-                "--data-dir=" + member.dataFolder(),
+                "--work-dir=" + directory,
+                "--data-dir=" + member.dataDirectory(),
                 "--name=" + member.name(),
                 "--initial-cluster=" + host.peer(),
                 "--initial-cluster-token=suite",
@@ -102,7 +102,7 @@ final class PowerCutRestore implements AutoCloseable {
     }
     PowerCutHost.cut(List.of(host), false);
     // A takeover ends where the member begins to use the directory.
-    String afterwards = host.member().dataFolder() + "/member/";
+    String afterwards = host.member().dataDirectory() + "/member/";
     long syncs =
         host.syncs().stream()
             .takeWhile(sync -> way != Way.TAKEOVER || !sync.contains(afterwards))

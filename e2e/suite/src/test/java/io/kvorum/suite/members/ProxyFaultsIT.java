@@ -37,15 +37,15 @@ final class ProxyFaultsIT {
   private static final int STEPS = Effort.choose(300, 600);
   private static final int KEYS = 12;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @ParameterizedTest
   @EnumSource
   void watches_areExact_whileMembersAreKilled(Product product) {
     // What the steps are; when they happen, is another thing at each run.
     RandomGenerator random = new SplittableRandom(Long.getLong("seed", 1));
-    try (var cluster = MemberCluster.plain(product, folder, 3, false).start();
-        var proxy = new ProxyProcess(folder).start(cluster.endpoints());
+    try (var cluster = MemberCluster.plain(product, directory, 3, false).start();
+        var proxy = new ProxyProcess(directory).start(cluster.endpoints());
         var client = new StoreClient(proxy.endpoint());
         // Never killed, so what it tells is the truth.
         var witness = new StoreClient(cluster.member(0).endpoint());

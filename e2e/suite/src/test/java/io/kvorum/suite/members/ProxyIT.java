@@ -59,7 +59,7 @@ final class ProxyIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  @TempDir private static Path folder;
+  @TempDir private static Path directory;
 
   private static MemberCluster cluster;
 
@@ -68,8 +68,8 @@ final class ProxyIT {
 
   @BeforeAll
   static void start() {
-    cluster = MemberCluster.plain(Product.KVORUM, folder, 1, false);
-    proxy = new ProxyProcess(folder);
+    cluster = MemberCluster.plain(Product.KVORUM, directory, 1, false);
+    proxy = new ProxyProcess(directory);
     cluster.start();
     proxy.start(cluster.endpoints(), "--advertise-client-url=10.1.2.3:23790");
   }
@@ -170,16 +170,16 @@ final class ProxyIT {
   }
 
   @Test
-  void watchThatAMemberRefuses_isRefused() {
+  void watchThatAMemberRejects_isRejected() {
     try (var client = new StoreClient(proxy.endpoint());
         var member = direct()) {
-      long revision = member.put("refused", "");
+      long revision = member.put("rejected", "");
       var _ =
           KVGrpc.newBlockingStub(client.channel())
               .compact(CompactionRequest.newBuilder().setRevision(revision).build());
       try (var old =
               new WatchRecording(
-                  client.channel(), prefix("refused").setStartRevision(revision - 1).build());
+                  client.channel(), prefix("rejected").setStartRevision(revision - 1).build());
           var empty =
               new WatchRecording(
                   client.channel(),
@@ -272,7 +272,7 @@ final class ProxyIT {
 
   @Test
   void namespace_isBeforeEveryKeyOfTheMembers() {
-    try (var inside = new ProxyProcess(folder).start(cluster.endpoints(), "--namespace=tenant/");
+    try (var inside = new ProxyProcess(directory).start(cluster.endpoints(), "--namespace=tenant/");
         var client = new StoreClient(inside.endpoint());
         var member = direct()) {
       var _ = member.put("tenan", "below");
@@ -361,8 +361,8 @@ final class ProxyIT {
       assertThat(listed(client.channel())).containsExactly("10.1.2.3:23790");
     }
     String[] below = {"--resolver-prefix=/proxies", "--resolver-ttl=2"};
-    try (var one = new ProxyProcess(folder);
-        var two = new ProxyProcess(folder)) {
+    try (var one = new ProxyProcess(directory);
+        var two = new ProxyProcess(directory)) {
       one.start(cluster.endpoints(), with(below, "--advertise-client-url=" + one.endpoint()));
       two.start(cluster.endpoints(), with(below, "--advertise-client-url=" + two.endpoint()));
       try (var client = new StoreClient(one.endpoint())) {
@@ -394,9 +394,9 @@ final class ProxyIT {
 
   @Test
   void endpointsThatAreDown_areLeftOut_andWithoutAnyStreamsEnd() throws IOException {
-    Path own = Files.createDirectory(folder.resolve("lone"));
+    Path own = Files.createDirectory(directory.resolve("lone"));
     try (var lone = MemberCluster.plain(Product.KVORUM, own, 1, false);
-        var before = new ProxyProcess(folder)) {
+        var before = new ProxyProcess(directory)) {
       lone.start();
       before.start("127.0.0.1:1," + lone.endpoints());
       try (var client = new StoreClient(before.endpoint());
@@ -422,9 +422,9 @@ final class ProxyIT {
   @Test
   void memberWithAnOddName_isReached_byCallsAndForItsPages() throws IOException {
     Path hosts =
-        Files.writeString(folder.resolve("hosts"), cluster.member(0).address() + " odd_name\n");
+        Files.writeString(directory.resolve("hosts"), cluster.member(0).address() + " odd_name\n");
     try (var before =
-            new ProxyProcess(folder)
+            new ProxyProcess(directory)
                 .withHosts(hosts)
                 .start("odd_name:" + MemberProcess.CLIENT_PORT);
         var client = new StoreClient(before.endpoint())) {

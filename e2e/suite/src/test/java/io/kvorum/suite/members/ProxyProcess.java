@@ -15,15 +15,15 @@ public final class ProxyProcess implements AutoCloseable {
   /// Where it tells in plaintext how it is.
   private static final int METRICS_PORT = 2381;
 
-  private final Path folder;
+  private final Path directory;
   private final String address = Loopback.next(MemberProcess.CLIENT_PORT, METRICS_PORT);
   private @Nullable Program program;
 
   /// Flags of its JVM.
   private String javaFlags = "";
 
-  public ProxyProcess(Path folder) {
-    this.folder = folder;
+  public ProxyProcess(Path directory) {
+    this.directory = directory;
   }
 
   /// Has it know hosts by a file.
@@ -60,7 +60,7 @@ public final class ProxyProcess implements AutoCloseable {
     program =
         Product.KVORUM
             .member()
-            .in(folder)
+            .in(directory)
             .environment("JDK_JAVA_OPTIONS", javaFlags)
             .with("grpc-proxy", "start", "--endpoints=" + endpoints, "--listen-addr=" + endpoint())
             .with("--metrics-addr=" + metricsUrl())

@@ -32,12 +32,12 @@ final class RegistryDiscoveryIT {
 
   private static final Map<Product, MemberCluster> registries = new EnumMap<>(Product.class);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @BeforeAll
-  static void start(@TempDir Path folder) throws IOException {
+  static void start(@TempDir Path directory) throws IOException {
     for (Product product : Product.compared()) {
-      Path own = Files.createDirectory(folder.resolve(product.name()));
+      Path own = Files.createDirectory(directory.resolve(product.name()));
       registries.put(product, new MemberCluster(product, own, 1).start());
     }
   }
@@ -60,7 +60,7 @@ final class RegistryDiscoveryIT {
     try {
       registry.succeed("put", REGISTRY + "t1/_config/size", "" + SIZE);
       for (int i = 0; i < SIZE; i++) {
-        var member = new MemberProcess(Product.KVORUM, "infra" + i, folder);
+        var member = new MemberProcess(Product.KVORUM, "infra" + i, directory);
         members.add(member);
         start(member, "t1", registry.endpoints());
         if (i == 0) {
@@ -79,7 +79,7 @@ final class RegistryDiscoveryIT {
       assertThat(registry.succeed("get", REGISTRY + "t1/members/", "--prefix"))
           .contains("infra0=" + first.peerUrl());
 
-      try (var late = new MemberProcess(Product.KVORUM, "infra9", folder)) {
+      try (var late = new MemberProcess(Product.KVORUM, "infra9", directory)) {
         start(late, "t1", registry.endpoints());
         assertThat(late.program().awaitExit(BOUND)).isEqualTo(1);
         assertThat(late.program().errors()).contains("discovery: cluster is full");
@@ -93,17 +93,17 @@ final class RegistryDiscoveryIT {
   void whatIsWrongWithAToken_isSaid() throws Exception {
     MemberCluster registry = registry(Product.KVORUM);
     String endpoints = registry.endpoints();
-    assertThat(refusal("none", endpoints)).contains("discovery: size key not found");
+    assertThat(rejection("none", endpoints)).contains("discovery: size key not found");
     registry.succeed("put", REGISTRY + "words/_config/size", "many");
-    assertThat(refusal("words", endpoints)).contains("discovery: size key is bad", "many");
+    assertThat(rejection("words", endpoints)).contains("discovery: size key is bad", "many");
     registry.succeed("put", REGISTRY + "twin/_config/size", "2");
     registry.succeed("put", REGISTRY + "twin/members/1234", "d=http://10.0.0.1:2380");
-    assertThat(refusal("twin", endpoints)).contains("discovery: found duplicate name");
-    assertThat(refusal("twin", endpoints, "--initial-cluster-state=existing"))
+    assertThat(rejection("twin", endpoints)).contains("discovery: found duplicate name");
+    assertThat(rejection("twin", endpoints, "--initial-cluster-state=existing"))
         .contains("discovery URL should not be set when joining existing initial cluster");
 
     registry.succeed("put", REGISTRY + "gone/_config/size", "2");
-    try (var member = new MemberProcess(Product.KVORUM, "d", folder)) {
+    try (var member = new MemberProcess(Product.KVORUM, "d", directory)) {
       start(member, "gone", endpoints);
       member.program().awaitLine("1 of 2 members have registered", BOUND);
       registry.succeed("del", REGISTRY + "gone", "--prefix");
@@ -115,11 +115,11 @@ final class RegistryDiscoveryIT {
 
   @Test
   void aRegistryWithUsersAndCertificates_isAskedAsOne() throws Exception {
-    var certificates = new Certificates(folder);
-    Path service = Files.createDirectory(folder.resolve("service"));
+    var certificates = new Certificates(directory);
+    Path service = Files.createDirectory(directory.resolve("service"));
     try (MemberCluster registry =
             MemberCluster.withTls(Product.KVORUM, service, 1, certificates).start();
-        var alone = new MemberProcess(Product.KVORUM, "alone", folder)) {
+        var alone = new MemberProcess(Product.KVORUM, "alone", directory)) {
       registry.succeed("put", REGISTRY + "t2/_config/size", "1");
       registry.succeed("user", "add", "root:secret");
       registry.succeed("user", "grant-role", "root", "root");
@@ -131,7 +131,7 @@ final class RegistryDiscoveryIT {
               "--discovery-key=" + certificates.file("client.key"));
       var wrong = new ArrayList<>(files);
       wrong.add("--discovery-user=root:other");
-      assertThat(refusal("t2", registry.endpoints(), wrong.toArray(String[]::new)))
+      assertThat(rejection("t2", registry.endpoints(), wrong.toArray(String[]::new)))
           .contains("authentication failed, invalid user ID or password");
       var right = new ArrayList<>(files);
       right.add("--discovery-user=root:secret");
@@ -140,8 +140,8 @@ final class RegistryDiscoveryIT {
     }
   }
 
-  private String refusal(String token, String endpoints, String... more) {
-    try (var member = new MemberProcess(Product.KVORUM, "d", folder)) {
+  private String rejection(String token, String endpoints, String... more) {
+    try (var member = new MemberProcess(Product.KVORUM, "d", directory)) {
       start(member, token, endpoints, more);
       assertThat(member.program().awaitExit(BOUND)).isEqualTo(1);
       return member.program().errors();
@@ -154,7 +154,7 @@ final class RegistryDiscoveryIT {
             .launch()
             .with(
                 "--name=" + member.name(),
-                "--data-dir=" + member.dataFolder(),
+                "--data-dir=" + member.dataDirectory(),
                 "--initial-advertise-peer-urls=" + member.peerUrl(),
                 "--listen-peer-urls=" + member.peerUrl(),
                 "--listen-client-urls=" + member.clientUrl(),

@@ -39,7 +39,7 @@ final class ReleasedDataIT {
   private static final Map<String, String> CHECKSUMS =
       Map.of("0.1.0", "0b9e4a847cf1da34a7ffe119ab3c1e05959bfb8e9ba610d664d38a45be46d084");
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @ParameterizedTest
   @MethodSource("io.kvorum.testkit.Releases#kept")
@@ -54,13 +54,13 @@ final class ReleasedDataIT {
   /// This makes the files that the next release keeps.
   @Test
   void dataOfThisVersion_opensWithItsContents() throws Exception {
-    Path next = Releases.next(folder);
+    Path next = Releases.next(directory);
     try (MemberCluster cluster = oneMember("written").start(V2)) {
       MemberProcess member = cluster.member(0);
       Files.writeString(next.resolve(CONTENTS), describe(cluster, fill(cluster)));
       member.program().kill();
       String archive = next.resolve(DATA).toString();
-      String data = member.dataFolder().toString();
+      String data = member.dataDirectory().toString();
       // RocksDB's own messages and the empty next segment of the log are not data.
       run(
           "tar",
@@ -82,7 +82,7 @@ final class ReleasedDataIT {
     List<Long> revisions =
         REVISION.matcher(contents).results().map(found -> Long.valueOf(found.group(1))).toList();
     try (MemberCluster cluster = oneMember("opened")) {
-      String data = Files.createDirectories(cluster.member(0).dataFolder()).toString();
+      String data = Files.createDirectories(cluster.member(0).dataDirectory()).toString();
       run("tar", "--no-same-owner", "-xzf", release.resolve(DATA).toString(), "-C", data);
 
       cluster.start(V2);
@@ -96,7 +96,7 @@ final class ReleasedDataIT {
   }
 
   private MemberCluster oneMember(String name) throws IOException {
-    Path own = Files.createDirectories(folder.resolve(name));
+    Path own = Files.createDirectories(directory.resolve(name));
     return MemberCluster.plain(Product.KVORUM, own, 1, false);
   }
 

@@ -14,13 +14,13 @@ import org.junit.jupiter.api.io.TempDir;
 /// Follows "Going back" in docs/run/migration.md, with TLS and a password.
 @Tag("tools")
 final class RollbackToEtcdIT {
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void goClient_keepsItsWritesItsWatchAndItsLock() throws Exception {
     Program.needs("etcd", "etcdutl");
     var setup = new ClusterSetup(1, true, ClusterSetup.Root.PASSWORD, false);
-    try (MemberCluster cluster = setup.start(Product.KVORUM, folder);
+    try (MemberCluster cluster = setup.start(Product.KVORUM, directory);
         Program client =
             Program.command("goclient", "steady", "--endpoints=" + cluster.endpoints())
                 .with(cluster.flags().toArray(String[]::new))
@@ -38,7 +38,7 @@ final class RollbackToEtcdIT {
           Program.command("bash", "-ec", commands)
               .environment("KVORUM_BUILD", "skip")
               .patient()
-              .in(folder)
+              .in(directory)
               .run(EtcdRollback.BOUND);
       assertThat(result.exitCode()).as(result.errors()).isZero();
 
@@ -56,7 +56,7 @@ final class RollbackToEtcdIT {
                         .flags("--", true, cluster.initialCluster(), "new")
                         .toArray(String[]::new))
                 .with("--data-dir=NEW_DIR")
-                .in(folder));
+                .in(directory));
         assertThat(cluster.succeed("alarm", "list")).isEmpty();
         EtcdRollback.awaitCluster(client, 2);
         EtcdRollback.assertNothingLost(client);

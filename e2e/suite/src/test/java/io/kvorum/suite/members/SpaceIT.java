@@ -49,13 +49,13 @@ final class SpaceIT {
   private static final Duration PAUSE = Duration.ofMillis(2);
   private static final int CLIENTS = 4;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void compaction_givesDiskSpaceBack_whileServing() throws Exception {
-    try (var cluster = new MemberCluster(Product.KVORUM, folder, 1).start();
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 1).start();
         var client = new StoreClient(cluster.endpoints())) {
-      Path state = cluster.member(0).dataFolder().resolve("member/state");
+      Path state = cluster.member(0).dataDirectory().resolve("member/state");
       List<String> endpoints = List.of(cluster.endpoints());
       var maintenance = MaintenanceGrpc.newBlockingStub(client.channel());
       StatusResponse fresh = maintenance.status(StatusRequest.getDefaultInstance());
@@ -123,9 +123,9 @@ final class SpaceIT {
     return ByteString.copyFromUtf8("k%04d".formatted(i));
   }
 
-  private static long bytesIn(Path folder) throws IOException {
+  private static long bytesIn(Path directory) throws IOException {
     long bytes = 0;
-    try (Stream<Path> files = Files.walk(folder)) {
+    try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.toList()) {
         try {
           bytes += Files.isRegularFile(file) ? Files.size(file) : 0;

@@ -21,17 +21,17 @@ final class StartScriptsIT {
   private static final Duration BOUND = Duration.ofMinutes(2);
   private static final String NEW_TOKEN = "--initial-cluster-token=second";
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void cluster_isRebuiltOnItsAddresses_oneMemberAfterTheOther() throws IOException {
-    try (var cluster = new MemberCluster(Product.KVORUM, folder, 3).start()) {
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 3).start()) {
       cluster.succeed("put", "key", "old");
 
       MemberProcess first = rebuild(cluster, 0);
       first.program().awaitLine("cluster ID mismatch", BOUND);
       // It has recorded nothing, so a mistyped token can be corrected.
-      assertThat(first.dataFolder().resolve("member/IDENTITY")).doesNotExist();
+      assertThat(first.dataDirectory().resolve("member/IDENTITY")).doesNotExist();
 
       rebuild(cluster, 1).awaitHealthy();
       first.awaitHealthy();
@@ -50,14 +50,14 @@ final class StartScriptsIT {
   private MemberProcess rebuild(MemberCluster cluster, int index) throws IOException {
     MemberProcess member = cluster.member(index);
     member.close();
-    Files.move(member.dataFolder(), folder.resolve("old" + index));
+    Files.move(member.dataDirectory(), directory.resolve("old" + index));
     member.start(cluster.initialCluster(), "new", NEW_TOKEN);
     return member;
   }
 
   @Test
   void memberThatWasRemovedWhileItWasDown_saysSo_andExitsWith0() {
-    try (var cluster = new MemberCluster(Product.KVORUM, folder, 3).start()) {
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 3).start()) {
       MemberProcess member = cluster.member(2);
       member.program().awaitLine("established TCP streaming connection with remote peer", BOUND);
       member.program().terminate();
@@ -90,7 +90,7 @@ final class StartScriptsIT {
         new String[] {
           "--initial-cluster-state=existing", "--listen-client-urls=https://127.0.0.1:1"
         }) {
-      Program.Result result = Product.KVORUM.member().in(folder).with(flag).run(BOUND);
+      Program.Result result = Product.KVORUM.member().in(directory).with(flag).run(BOUND);
       assertThat(result.exitCode()).isEqualTo(1);
       assertThat(result.errors().lines()).last().asString().startsWith("{\"level\":\"fatal\"");
     }

@@ -25,9 +25,9 @@ import org.junit.jupiter.api.io.TempDir;
 final class StoreSmokeIT {
 
   @Test
-  void writes_outliveTheLeader_andComeBackFromABackup(@TempDir Path folder) throws Exception {
-    Path backup = folder.resolve("backup.db");
-    try (var cluster = new MemberCluster(Product.KVORUM, folder, 3).start()) {
+  void writes_outliveTheLeader_andComeBackFromABackup(@TempDir Path directory) throws Exception {
+    Path backup = directory.resolve("backup.db");
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 3).start()) {
       ctl(cluster.member(0), "put", "by/ctl", "1");
       MemberProcess survivor = killLeader(cluster);
       survivor.awaitHealthy();
@@ -38,7 +38,7 @@ final class StoreSmokeIT {
       }
       ctl(survivor, "snapshot", "save", backup.toString());
     }
-    Path elsewhere = Files.createDirectory(folder.resolve("restored"));
+    Path elsewhere = Files.createDirectory(directory.resolve("restored"));
     try (MemberCluster restored = Backup.serve(Product.KVORUM, elsewhere, backup)) {
       assertThat(ctl(restored.member(0), "get", "by/", "--prefix"))
           .isEqualTo("by/ctl\n1\nby/jetcd\n2\n");

@@ -19,19 +19,19 @@ final class TakeoverIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void restoredDirectories_areTakenOver_andKept() throws IOException {
     Path backup = backupOfEtcd();
-    Path log = folder.resolve("log");
-    try (var cluster = new MemberCluster(Product.KVORUM, folder, 2)) {
+    Path log = directory.resolve("log");
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 2)) {
       MemberProcess first = cluster.member(0);
       MemberProcess second = cluster.member(1);
       restoreWithEtcd(backup, cluster, first);
       Backup.restore(
           second, Product.OLD_ETCD, cluster.initialCluster(), backup, "--wal-dir=" + log);
-      byte[] database = Files.readAllBytes(first.dataFolder().resolve("member/snap/db"));
+      byte[] database = Files.readAllBytes(first.dataDirectory().resolve("member/snap/db"));
 
       for (int start = 0; start < 2; start++) {
         // As in etcd, the directory names the members and the flags do not.
@@ -43,7 +43,7 @@ final class TakeoverIT {
         cluster.succeed("put", "key", "1");
       }
       assertThat(cluster.succeed("member", "list").lines()).hasSize(2);
-      assertThat(first.dataFolder().resolve("member.etcd/snap/db")).hasBinaryContent(database);
+      assertThat(first.dataDirectory().resolve("member.etcd/snap/db")).hasBinaryContent(database);
       assertThat(log).isDirectoryContaining("glob:**.wal");
     }
   }
@@ -51,9 +51,9 @@ final class TakeoverIT {
   @Test
   void interruptedTakeover_isRepeatedOrFinished() throws IOException {
     Path backup = backupOfEtcd();
-    try (var cluster = new MemberCluster(Product.KVORUM, folder, 1)) {
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 1)) {
       MemberProcess member = cluster.member(0);
-      Path data = member.dataFolder();
+      Path data = member.dataDirectory();
       restoreWithEtcd(backup, cluster, member);
       Files.createDirectories(data.resolve("takeover/member/state/unfinished"));
       assertThat(cluster.start().succeed("get", "key")).isEqualTo("key\n0\n");
@@ -67,20 +67,20 @@ final class TakeoverIT {
       member.close();
 
       // The original is never read again: it is older than what clients have seen.
-      Files.move(data.resolve("member"), folder.resolve("deleted"));
+      Files.move(data.resolve("member"), directory.resolve("deleted"));
       assertThat(cluster.start().succeed("get", "key")).isEmpty();
     }
   }
 
   @Test
-  void directoryThatEtcdHasRunOn_isRefused_evenAfterARestore() {
+  void directoryThatEtcdHasRunOn_isRejected_evenAfterARestore() {
     Path backup = backupOfEtcd();
-    try (var etcd = new MemberCluster(Product.ETCD, folder, 1);
-        var cluster = new MemberCluster(Product.KVORUM, folder, 1)) {
+    try (var etcd = new MemberCluster(Product.ETCD, directory, 1);
+        var cluster = new MemberCluster(Product.KVORUM, directory, 1)) {
       restoreWithEtcd(backup, etcd, etcd.member(0));
       etcd.start().member(0).close();
       MemberProcess member = cluster.member(0);
-      for (Path data : new Path[] {member.dataFolder(), folder.resolve("etcd/infra0")}) {
+      for (Path data : new Path[] {member.dataDirectory(), directory.resolve("etcd/infra0")}) {
         member.start(cluster.initialCluster(), "new", "--data-dir=" + data);
         assertThat(member.program().awaitExit(BOUND)).isEqualTo(1);
         assertThat(member.program().errors())
@@ -93,8 +93,8 @@ final class TakeoverIT {
   @Test
   void etcdutl_restores_andDefragmentsOnlyAStoppedMember() {
     String backup = backupOfEtcd().toString();
-    try (var cluster = new MemberCluster(Product.KVORUM, folder, 1)) {
-      String data = "--data-dir=" + cluster.member(0).dataFolder();
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 1)) {
+      String data = "--data-dir=" + cluster.member(0).dataDirectory();
       assertThat(printed(etcdutl("version"))).startsWith("etcdutl version: 3.6.");
       assertThat(printed(etcdutl("snapshot", "status", backup, "-w", "json")))
           .contains("\"revision\":2,");
@@ -124,8 +124,8 @@ final class TakeoverIT {
 
   /// A backup of 3.4, which the tools of both releases restore.
   private Path backupOfEtcd() {
-    Path backup = folder.resolve("backup.db");
-    Path home = folder.resolve("etcd");
+    Path backup = directory.resolve("backup.db");
+    Path home = directory.resolve("etcd");
     assertThat(home.toFile().mkdir()).isTrue();
     try (var etcd = new MemberCluster(Product.OLD_ETCD, home, 1).start()) {
       etcd.succeed("put", "key", "0");

@@ -37,7 +37,7 @@ final class TcpGatewayIT {
   /// More than any buffer between the two ends holds.
   private static final int MUCH = 32 << 20;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   private final String address = Loopback.next(PORT);
 
@@ -45,7 +45,7 @@ final class TcpGatewayIT {
     Program program =
         Product.KVORUM
             .member()
-            .in(folder)
+            .in(directory)
             .with("gateway", "start", "--listen-addr=" + address + ":" + PORT)
             .with("--endpoints=" + endpoints)
             .with(more)
@@ -56,7 +56,7 @@ final class TcpGatewayIT {
 
   @Test
   void clients_reachMembers_andWhatIsDownIsLeftOut() {
-    try (var cluster = MemberCluster.plain(Product.KVORUM, folder, 1, false).start();
+    try (var cluster = MemberCluster.plain(Product.KVORUM, directory, 1, false).start();
         var gateway =
             gateway(Loopback.next(PORT) + ":1," + cluster.endpoints(), "--retry-delay=100ms")) {
       for (String command : new String[] {"put a b", "get a", "put c d"}) {
@@ -220,7 +220,7 @@ final class TcpGatewayIT {
     Program.Result result =
         Product.KVORUM
             .member()
-            .in(folder)
+            .in(directory)
             .with("gateway", "start", "--listen-addr=0.0.0.0:" + PORT)
             .with("--endpoints=localhost:" + PORT)
             .run(BOUND);

@@ -25,7 +25,7 @@ final class UndocumentedBehaviorIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   static Stream<Product> products() {
     return Product.chosen().map(each -> each == Product.ETCD ? Product.OLD_ETCD : each);
@@ -36,7 +36,7 @@ final class UndocumentedBehaviorIT {
   @MethodSource("products")
   void waitAtAMemberThatStops_isBrokenOff(Product product) throws IOException {
     for (String kind : new String[] {"", "&stream=true"}) {
-      Path data = Files.createDirectory(folder.resolve("data" + kind.length()));
+      Path data = Files.createDirectory(directory.resolve("data" + kind.length()));
       try (var cluster = new MemberCluster(product, data, 1).start("--enable-v2");
           Program client =
               Program.command(
@@ -56,11 +56,11 @@ final class UndocumentedBehaviorIT {
   void unusualHostNames_workWithTls() throws Exception {
     List<String> names =
         List.of("etcd_1", "etcd_1.app_net.internal", "etcd.1", "etcd-.a", "etcd.a.");
-    var certificates = new Certificates(folder);
+    var certificates = new Certificates(directory);
     certificates.issue(
         "server", "DNS:etcd_1,DNS:etcd_1.app_net.internal,DNS:etcd.1,DNS:etcd-.a,DNS:etcd.a");
     String authority = certificates.file("ca.crt");
-    try (var cluster = new MemberCluster(Product.KVORUM, folder, 1)) {
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 1)) {
       MemberProcess member = cluster.member(0);
       cluster.start(
           "--enable-v2",
@@ -75,7 +75,7 @@ final class UndocumentedBehaviorIT {
             .as(url)
             .isEqualTo("ok\n");
       }
-      Path hosts = folder.resolve("hosts");
+      Path hosts = directory.resolve("hosts");
       Files.writeString(hosts, member.address() + " other_1 " + String.join(" ", names) + "\n");
       Program.Result health =
           ctl(hosts)
@@ -106,7 +106,7 @@ final class UndocumentedBehaviorIT {
   @ParameterizedTest
   @ValueSource(strings = {"C", "xx_XX.UTF-8"})
   void textThatIsNotAscii_arrivesWhole(String locale) {
-    try (var member = new MemberProcess(Product.KVORUM, "member", folder)) {
+    try (var member = new MemberProcess(Product.KVORUM, "member", directory)) {
       String text =
           "LC_ALL="
               + locale
@@ -117,11 +117,11 @@ final class UndocumentedBehaviorIT {
           Program.command("bash", "-c", text, "bash")
               .with(member.launch().words().toArray(String[]::new))
               .with(member.flags("--", true, "", "new").toArray(String[]::new))
-              .in(folder));
+              .in(directory));
       member.awaitHealthy();
       assertThat(output("etcdctl", "--endpoints=" + member.endpoint(), "member", "list"))
           .contains(", mé, ");
-      assertThat(output("ls", folder.toString())).contains("dé\n");
+      assertThat(output("ls", directory.toString())).contains("dé\n");
     }
   }
 

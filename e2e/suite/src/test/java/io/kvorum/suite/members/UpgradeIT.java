@@ -36,11 +36,11 @@ final class UpgradeIT {
   private static final Duration BOUND = Duration.ofMinutes(3);
   private static final String METRIC = "kvorum_feature_level ";
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void upgradeUnderLoad_canBeTakenBack_untilTheFeatureLevelRises() throws Exception {
-    try (var cluster = MemberCluster.plain(Product.KVORUM, folder, 3, false)) {
+    try (var cluster = MemberCluster.plain(Product.KVORUM, directory, 3, false)) {
       List<MemberProcess> members = cluster.members();
       members.forEach(member -> member.start(withFlags(old(), cluster, member)));
       members.forEach(MemberProcess::awaitHealthy);

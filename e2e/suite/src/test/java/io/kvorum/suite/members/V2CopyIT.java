@@ -17,13 +17,13 @@ final class V2CopyIT {
 
   private static final Duration BOUND = Duration.ofMinutes(1);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void stoppedMember_isCopied_andGoesOnFromTheCopy() {
-    Path copy = folder.resolve("copy/m1");
+    Path copy = directory.resolve("copy/m1");
     String cluster;
-    try (var member = new MemberProcess(Product.KVORUM, "m1", folder)) {
+    try (var member = new MemberProcess(Product.KVORUM, "m1", directory)) {
       cluster = "m1=" + member.peerUrl();
       member.start(cluster, "new", "--enable-v2");
       member.awaitHealthy();
@@ -45,7 +45,7 @@ final class V2CopyIT {
   }
 
   private static Program.Result backup(MemberProcess member, Path copy) {
-    return ctl(member, "backup", "--data-dir=" + member.dataFolder(), "--backup-dir=" + copy);
+    return ctl(member, "backup", "--data-dir=" + member.dataDirectory(), "--backup-dir=" + copy);
   }
 
   private static Program.Result ctl(MemberProcess member, String... words) {

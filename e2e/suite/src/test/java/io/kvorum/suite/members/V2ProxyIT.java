@@ -24,14 +24,14 @@ final class V2ProxyIT {
   private static final Duration BOUND = Duration.ofMinutes(2);
   private static final String KEY = "/v2/keys/foo";
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @ParameterizedTest
   @EnumSource(names = {"OLD_ETCD", "KVORUM"})
   void aMemberTooMany_forwards_alsoAfterARestart(Product product) throws Exception {
     try (MemberCluster registry = registry(product);
-        var only = new MemberProcess(product, "only", folder);
-        var proxy = new MemberProcess(Product.KVORUM, "second", folder)) {
+        var only = new MemberProcess(product, "only", directory);
+        var proxy = new MemberProcess(Product.KVORUM, "second", directory)) {
       String token = "http://" + registry.endpoints() + "/v2/keys/discovery/t";
       curl("-X", "PUT", token + "/_config/size", "-d", "value=1");
       start(only, "--discovery=" + token, "--enable-v2");
@@ -77,9 +77,9 @@ final class V2ProxyIT {
   @Test
   void aProxyByFlag_takesItsMembersFromTheList() throws Exception {
     try (MemberCluster cluster =
-            new MemberCluster(Product.KVORUM, Files.createDirectory(folder.resolve("store")), 1)
+            new MemberCluster(Product.KVORUM, Files.createDirectory(directory.resolve("store")), 1)
                 .start("--enable-v2");
-        var proxy = new MemberProcess(Product.KVORUM, "proxy", folder)) {
+        var proxy = new MemberProcess(Product.KVORUM, "proxy", directory)) {
       start(proxy, "--proxy=on", "--initial-cluster=" + cluster.initialCluster());
       awaitForwarding(proxy);
       curl("-X", "PUT", proxy.clientUrl() + KEY, "-d", "value=bar");
@@ -89,7 +89,7 @@ final class V2ProxyIT {
 
   private MemberCluster registry(Product product) throws Exception {
     Product host = product == Product.KVORUM ? Product.OLD_ETCD : Product.KVORUM;
-    return new MemberCluster(host, Files.createDirectory(folder.resolve("registry")), 1)
+    return new MemberCluster(host, Files.createDirectory(directory.resolve("registry")), 1)
         .start("--enable-v2");
   }
 
@@ -114,7 +114,7 @@ final class V2ProxyIT {
             .launch()
             .with(
                 "--name=" + member.name(),
-                "--data-dir=" + member.dataFolder(),
+                "--data-dir=" + member.dataDirectory(),
                 "--initial-advertise-peer-urls=" + member.peerUrl(),
                 "--listen-peer-urls=" + member.peerUrl(),
                 "--listen-client-urls=" + member.clientUrl(),

@@ -17,12 +17,12 @@ import org.junit.jupiter.api.io.TempDir;
 final class WarmUpIT {
   private static final Duration BOUND = Duration.ofMinutes(3);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void follower_isNotReadyUntilItIsWarm_andLeavesNoTrace() throws IOException {
-    Path scratch = Files.createDirectory(folder.resolve("scratch"));
-    try (var cluster = MemberCluster.plain(Product.KVORUM, folder, 2, false)) {
+    Path scratch = Files.createDirectory(directory.resolve("scratch"));
+    try (var cluster = MemberCluster.plain(Product.KVORUM, directory, 2, false)) {
       start(cluster, "-Xmx512m -Djava.io.tmpdir=" + scratch, "1m");
 
       assertThat(List.of(page(cluster.member(0), "/readyz"), page(cluster.member(1), "/readyz")))
@@ -50,7 +50,7 @@ final class WarmUpIT {
 
   @Test
   void memberWithLittleMemory_isReadyAtOnce() throws IOException {
-    try (var cluster = MemberCluster.plain(Product.KVORUM, folder, 2, false)) {
+    try (var cluster = MemberCluster.plain(Product.KVORUM, directory, 2, false)) {
       start(cluster, "-Xmx256m", "1h");
       for (MemberProcess member : cluster.members()) {
         assertThat(page(member, "/readyz").body()).doesNotContain("[-]warmed_up failed");

@@ -38,7 +38,7 @@ final class WatchEndsIT {
   /// Values of 1 MiB that together exceed the member's memory for clients.
   private static final int WIDE_KEYS = 26;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
   private final List<Program> clients = new ArrayList<>();
   private MemberCluster cluster;
   private String endpoint;
@@ -87,7 +87,7 @@ final class WatchEndsIT {
   @Tag("nightly")
   void throughTheProxy() {
     startCluster();
-    try (var proxy = new ProxyProcess(folder).start(cluster.endpoints())) {
+    try (var proxy = new ProxyProcess(directory).start(cluster.endpoints())) {
       endpoint = proxy.endpoint();
       runCases();
     }
@@ -123,7 +123,7 @@ final class WatchEndsIT {
   }
 
   private void startCluster() {
-    cluster = MemberCluster.plain(Product.KVORUM, folder, 1, false);
+    cluster = MemberCluster.plain(Product.KVORUM, directory, 1, false);
     startMember();
   }
 

@@ -38,9 +38,9 @@ final class AlertsIT {
 
   /// The samples come from real members. None of them wins four elections, but each sees four.
   @Test
-  void fourLeaderChanges_ofRealMembers_fireTheAlert(@TempDir Path folder) throws IOException {
+  void fourLeaderChanges_ofRealMembers_fireTheAlert(@TempDir Path directory) throws IOException {
     var samples = new ArrayList<List<String>>();
-    try (var cluster = MemberCluster.plain(Product.KVORUM, folder, 3, false).start()) {
+    try (var cluster = MemberCluster.plain(Product.KVORUM, directory, 3, false).start()) {
       List<String> ids = scrape(cluster, "etcd_server_id\\{server_id=\"");
       samples.add(scrape(cluster, LEADER_CHANGES + " "));
       for (int change = 0; change < 4; change++) {
@@ -73,7 +73,7 @@ final class AlertsIT {
         """
             .formatted(Alert.FILE, series);
     System.out.println("leader changes: " + samples);
-    assertPasses(Files.writeString(folder.resolve("case.yaml"), test));
+    assertPasses(Files.writeString(directory.resolve("case.yaml"), test));
   }
 
   /// Returns, for each member, the word that follows this pattern in its metrics.

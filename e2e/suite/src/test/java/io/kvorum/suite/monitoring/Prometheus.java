@@ -28,16 +28,16 @@ public final class Prometheus implements AutoCloseable {
   /// Addresses to scrape, and the labels that a PodMonitor gives their series.
   public record Target(List<String> targets, Map<String, String> labels) {}
 
-  private final Path folder;
+  private final Path directory;
   private final String address = Loopback.next(PORT) + ":" + PORT;
   private final long startSecond = Instant.now().getEpochSecond();
   private final Program program;
 
   /// Starts it with one target, whose own labels it honours.
-  public Prometheus(Path folder, Target operator) throws IOException {
-    this.folder = folder;
+  public Prometheus(Path directory, Target operator) throws IOException {
+    this.directory = directory;
     Files.writeString(
-        folder.resolve("prometheus.yaml"),
+        directory.resolve("prometheus.yaml"),
         """
         global: {scrape_interval: 2s, evaluation_interval: 2s}
         rule_files: ['%s']
@@ -53,7 +53,7 @@ public final class Prometheus implements AutoCloseable {
     program =
         Program.command("prometheus", "--config.file=prometheus.yaml", "--storage.tsdb.path=data")
             .with("--web.listen-address=" + address)
-            .in(folder)
+            .in(directory)
             .start();
     Http.awaitOk(program, "http://" + address + "/-/ready", Duration.ofMinutes(2));
   }
@@ -63,8 +63,8 @@ public final class Prometheus implements AutoCloseable {
   }
 
   private void write(String file, List<Target> targets) throws IOException {
-    Path draft = Files.write(folder.resolve("draft"), JSON.writeValueAsBytes(targets));
-    Files.move(draft, folder.resolve(file), StandardCopyOption.ATOMIC_MOVE);
+    Path draft = Files.write(directory.resolve("draft"), JSON.writeValueAsBytes(targets));
+    Files.move(draft, directory.resolve(file), StandardCopyOption.ATOMIC_MOVE);
   }
 
   /// The series of the present, as `{label=value} number`.

@@ -23,21 +23,21 @@ final class Container implements AutoCloseable {
 
   private final String name = "kvorum-test-" + UUID.randomUUID();
   private final UnpackedImage image;
-  private final Path folder;
+  private final Path directory;
 
-  /// What runc needs and the volume go into `folder`.
-  Container(UnpackedImage image, Path folder) throws IOException {
-    if (!Files.getAttribute(folder, "unix:uid").equals(0)) {
+  /// What runc needs and the volume go into `directory`.
+  Container(UnpackedImage image, Path directory) throws IOException {
+    if (!Files.getAttribute(directory, "unix:uid").equals(0)) {
       Program.skipTest("only root starts containers");
     }
     this.image = image;
-    this.folder = folder;
+    this.directory = directory;
     Files.createDirectory(volume());
     Files.setPosixFilePermissions(volume(), PosixFilePermissions.fromString("rwxrwxr-x"));
   }
 
   Path volume() {
-    return folder.resolve("data");
+    return directory.resolve("data");
   }
 
   /// The image's entry point with these arguments, and with these options for the JVM.
@@ -52,7 +52,7 @@ final class Container implements AutoCloseable {
     List<String> environment = texts(image.configuration().at("/config/Env"));
     environment.add("JAVA_TOOL_OPTIONS=" + javaOptions);
     Files.writeString(
-        folder.resolve("config.json"),
+        directory.resolve("config.json"),
         """
         {"ociVersion": "1.0.2",
          "root": {"path": "%s", "readonly": true},
@@ -71,7 +71,7 @@ final class Container implements AutoCloseable {
                 JSON.writeValueAsString(words),
                 JSON.writeValueAsString(environment),
                 volume()));
-    return runc("run", "--bundle", folder.toString(), name);
+    return runc("run", "--bundle", directory.toString(), name);
   }
 
   /// One more process in it, as by `kubectl exec`.
@@ -80,7 +80,7 @@ final class Container implements AutoCloseable {
   }
 
   private Program.Launch runc(String... arguments) {
-    return Program.command("runc", "--root", folder.resolve("state").toString()).with(arguments);
+    return Program.command("runc", "--root", directory.resolve("state").toString()).with(arguments);
   }
 
   private static List<String> texts(JsonNode array) {

@@ -29,7 +29,7 @@ final class DebianPackageIT {
   private static final Path ROOT = ProjectRoot.find();
   private static final String NEXT = "9.9.9";
 
-  @TempDir private Path folder;
+  @TempDir private Path tempDir;
 
   private static Path built() throws IOException {
     Path target = ROOT.resolve("packaging/deb/target");
@@ -79,8 +79,8 @@ final class DebianPackageIT {
         .contains("\nUser=kvorum\n")
         .contains("\nEnvironmentFile=-/etc/kvorum/kvorum.conf\n")
         .contains("\nExecStart=/usr/bin/kvorum node\n");
-    printed("dpkg-deb", "-x", deb, folder.toString());
-    ThirdPartyJarsIT.assertUnchanged(folder.resolve("usr/lib/kvorum/lib"));
+    printed("dpkg-deb", "-x", deb, tempDir.toString());
+    ThirdPartyJarsIT.assertUnchanged(tempDir.resolve("usr/lib/kvorum/lib"));
     for (String script : List.of("postinst", "prerm", "postrm")) {
       assertThat(
               printed("sh", "-n", ROOT.resolve("packaging/deb/src/control/" + script).toString()))
@@ -129,7 +129,7 @@ final class DebianPackageIT {
     assertThat(root.resolve("usr/bin/etcdutl")).isSymbolicLink();
     for (String name : List.of("etcd", "etcdctl", "etcdutl")) {
       Path target = Files.readSymbolicLink(root.resolve("etc/alternatives/" + name));
-      Path link = Files.createSymbolicLink(folder.resolve(name), Path.of(root + target.toString()));
+      Path link = Files.createSymbolicLink(tempDir.resolve(name), Path.of(root + target.toString()));
       Program.Result version =
           Program.command(link.toString(), name.equals("etcd") ? "--version" : "version")
               .environment("JAVA_HOME", System.getProperty("java.home"))
@@ -152,10 +152,10 @@ final class DebianPackageIT {
     }
   }
 
-  /// What dpkg needs to take a folder for a machine.
+  /// What dpkg needs to take a directory for a machine.
   private Path emptyRoot() throws IOException {
-    Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
-    Path root = Files.createDirectories(folder.resolve("root"));
+    Files.setPosixFilePermissions(tempDir, PosixFilePermissions.fromString("rwxr-xr-x"));
+    Path root = Files.createDirectories(tempDir.resolve("root"));
     for (String directory : List.of("etc", "var/lib/dpkg/info", "var/lib/dpkg/updates")) {
       Files.createDirectories(root.resolve(directory));
     }
@@ -190,8 +190,8 @@ final class DebianPackageIT {
 
   /// The same package as the next version.
   private Path next() throws IOException {
-    Path unpacked = folder.resolve("unpacked");
-    Path next = folder.resolve("next.deb");
+    Path unpacked = tempDir.resolve("unpacked");
+    Path next = tempDir.resolve("next.deb");
     printed("dpkg-deb", "-R", built().toString(), unpacked.toString());
     Path control = unpacked.resolve("DEBIAN/control");
     Files.writeString(

@@ -36,7 +36,7 @@ final class ImagesIT {
   @SuppressWarnings("NullAway.Init")
   private static UnpackedImage operator;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @BeforeAll
   static void build() throws IOException {
@@ -96,7 +96,7 @@ final class ImagesIT {
   void member_servesAsAnyUser_andItsClientRunsWithoutAShell() throws IOException {
     String address = Loopback.next(2379, 2380);
     String client = "http://" + address + ":2379";
-    try (var container = new Container(store, folder);
+    try (var container = new Container(store, directory);
         Program member = member(container, address).start()) {
       Http.awaitOk(member, client + "/health", BOUND);
       assertThat(Files.getAttribute(container.volume().resolve("member"), "unix:uid"))
@@ -126,7 +126,7 @@ final class ImagesIT {
     assertThat(settings.at("/ExposedPorts").fieldNames())
         .toIterable()
         .containsOnly("2379/tcp", "2380/tcp");
-    try (var container = new Container(store, folder)) {
+    try (var container = new Container(store, directory)) {
       for (String path : List.of("", "/usr/local/bin/")) {
         assertThat(printed(container.launch("", path + "etcd", "--version").run(BOUND)))
             .startsWith("etcd Version: 3.6.");
@@ -140,7 +140,7 @@ final class ImagesIT {
 
   @Test
   void console_startsAsTheChartCallsIt() throws IOException {
-    try (var container = new Container(operator, folder)) {
+    try (var container = new Container(operator, directory)) {
       assertThat(
               printed(container.launch("", List.of("/usr/local/bin/console", "--help")).run(BOUND)))
           .contains("--endpoints");
@@ -155,7 +155,7 @@ final class ImagesIT {
         Files.delete(file);
       }
     }
-    try (var container = new Container(broken, folder)) {
+    try (var container = new Container(broken, directory)) {
       Program.Result result = member(container, Loopback.next(2379, 2380)).run(BOUND);
       assertThat(result.exitCode()).as(result.errors()).isEqualTo(69);
       assertThat(result.errors()).contains("librocksdbjni-linux").doesNotContain("disk");
@@ -164,7 +164,7 @@ final class ImagesIT {
 
   @Test
   void operator_runsAsAnyUser_withItsCacheAndAHeapThatFitsTheMemory() throws IOException {
-    try (var container = new Container(operator, folder)) {
+    try (var container = new Container(operator, directory)) {
       String options = CACHE_REQUIRED + " -XX:+PrintCommandLineFlags -XX:MaxRAM=";
       assertThat(printed(container.launch(options + "2g", "--version").run(BOUND)))
           .contains("-XX:MaxHeapSize=" + (1 << 30) + " ")
@@ -175,7 +175,7 @@ final class ImagesIT {
   /// Left to itself the JVM would use long pointers there, which the cache is not made for.
   @Test
   void cache_isUsedOnAVeryLargeMachine() throws IOException {
-    try (var container = new Container(store, folder)) {
+    try (var container = new Container(store, directory)) {
       printed(container.launch(CACHE_REQUIRED + " -XX:MaxRAM=512g", "--version").run(BOUND));
     }
   }

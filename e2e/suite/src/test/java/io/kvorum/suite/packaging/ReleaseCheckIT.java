@@ -23,12 +23,12 @@ final class ReleaseCheckIT {
   private static final String COMMIT =
       "git add . && git -c user.name=T -c user.email=t@example.org commit -qm files";
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @BeforeEach
   void copyTheProject() throws IOException {
     Program.needs("git");
-    Files.createDirectory(folder.resolve("project"));
+    Files.createDirectory(directory.resolve("project"));
     shell(
         """
         (cd "$ROOT" && tar -c kvorum pom.xml CHANGELOG.md manifests packaging/*.sh packaging/release) | tar -x
@@ -57,24 +57,24 @@ final class ReleaseCheckIT {
   void anotherVersion_isNamedWithItsFile(String file, String line) {
     shell("sed -i '/%s/s/[0-9][0-9]*\\./99./' %s && %s".formatted(line, file, COMMIT));
 
-    assertRefused(release(), "these lines have another", file + ":", "99.");
+    assertRejected(release(), "these lines have another", file + ":", "99.");
   }
 
   @Test
   void uncommittedFile_isNamed() {
     shell("touch forgotten");
 
-    assertRefused(release(), "not committed", "forgotten");
+    assertRejected(release(), "not committed", "forgotten");
   }
 
-  private void assertRefused(Program.Result result, String... words) {
+  private void assertRejected(Program.Result result, String... words) {
     assertThat(result.exitCode()).isOne();
     assertThat(result.errors()).contains(words);
-    assertThat(folder.resolve("project/target")).doesNotExist();
+    assertThat(directory.resolve("project/target")).doesNotExist();
   }
 
   private Program.Result release(String... arguments) {
-    Path project = folder.resolve("project");
+    Path project = directory.resolve("project");
     return Program.command(project.resolve("kvorum").toString(), "release")
         .with(arguments)
         .in(project)
@@ -86,7 +86,7 @@ final class ReleaseCheckIT {
         Program.command("bash", "-ec", script)
             .environment("ROOT", ProjectRoot.find().toString())
             .environment("GIT_CONFIG_GLOBAL", "/dev/null")
-            .in(folder.resolve("project"))
+            .in(directory.resolve("project"))
             .run(BOUND);
     assertThat(result.exitCode()).as(result.errors()).isZero();
   }

@@ -28,7 +28,7 @@ final class ReleaseSigningIT {
       """;
 
   private final JsonNode jobs;
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   ReleaseSigningIT() throws IOException {
     Path workflow = ProjectRoot.find().resolve(".github/workflows/release.yaml");
@@ -52,14 +52,14 @@ final class ReleaseSigningIT {
 
     assertThat(result.exitCode()).as(result.errors()).isZero();
     assertThat(result.output()).contains("Verified OK");
-    assertThat(folder.resolve("release").toFile().list())
+    assertThat(directory.resolve("release").toFile().list())
         .containsExactlyInAnyOrder("file", "SHA256SUMS", "SHA256SUMS.sig", "kvorum.pub");
   }
 
   @Test
   void alteredFile_isNotSigned() {
     assertThat(signAfter("echo forged >release/file").exitCode()).isNotZero();
-    assertThat(folder.resolve("release/SHA256SUMS.sig")).doesNotExist();
+    assertThat(directory.resolve("release/SHA256SUMS.sig")).doesNotExist();
   }
 
   @Test
@@ -81,7 +81,7 @@ final class ReleaseSigningIT {
     Program.needs("openssl");
     String step = jobs.at("/sign/steps/1/run").asText();
     return Program.command("bash", "-ec", FILES_AND_KEYS + change + "\n" + step)
-        .in(folder)
+        .in(directory)
         .run(Duration.ofMinutes(1));
   }
 }

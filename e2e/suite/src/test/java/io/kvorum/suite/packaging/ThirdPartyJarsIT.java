@@ -23,10 +23,10 @@ final class ThirdPartyJarsIT {
     assertUnchanged(ProjectRoot.find().resolve("target/dist/current/lib"));
   }
 
-  /// Each jar in a folder is ours, or equals one of the same name in Maven's local repository.
-  static void assertUnchanged(Path folder) throws IOException {
+  /// Each jar in a directory is ours, or equals one of the same name in Maven's local repository.
+  static void assertUnchanged(Path directory) throws IOException {
     List<Path> downloaded = jarsIn(mavenRepository());
-    assertThat(jarsIn(folder))
+    assertThat(jarsIn(directory))
         .hasSizeGreaterThan(20)
         .allSatisfy(jar -> {
           if (!isOurs(jar)) {
@@ -48,8 +48,8 @@ final class ThirdPartyJarsIT {
     return Path.of(URI.create(junit.substring(0, junit.lastIndexOf("/org/junit/"))));
   }
 
-  private static List<Path> jarsIn(Path folder) throws IOException {
-    try (Stream<Path> files = Files.walk(folder.toRealPath())) {
+  private static List<Path> jarsIn(Path directory) throws IOException {
+    try (Stream<Path> files = Files.walk(directory.toRealPath())) {
       return files.filter(file -> file.toString().endsWith(".jar")).toList();
     }
   }

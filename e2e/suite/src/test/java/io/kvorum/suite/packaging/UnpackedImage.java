@@ -20,7 +20,7 @@ record UnpackedImage(Path root, JsonNode configuration, List<String> layers) {
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  /// Unpacks it into a new folder beside it.
+  /// Unpacks it into a new directory beside it.
   static UnpackedImage of(Path archive) throws IOException {
     Path layout = Files.createTempDirectory(archive.getParent(), "unpacked");
     Path root = Files.createDirectory(layout.resolve("root"));
@@ -51,8 +51,8 @@ record UnpackedImage(Path root, JsonNode configuration, List<String> layers) {
     }
   }
 
-  private static void untar(Path archive, Path folder) {
-    run("tar", "-xpf", archive.toString(), "-C", folder.toString());
+  private static void untar(Path archive, Path directory) {
+    run("tar", "-xpf", archive.toString(), "-C", directory.toString());
   }
 
   private static void run(String... command) {

@@ -38,7 +38,7 @@ final class V2IT {
   private static final Call END = new Call("PUT", "/keys/r/a/b/end", Map.of("value", "end"));
   private static final Call CLEAR = new Call("DELETE", "/keys/r", Map.of("recursive", "true"));
 
-  @TempDir private static Path folder;
+  @TempDir private static Path tempDir;
 
   @AutoClose private static MemberCluster etcd;
   @AutoClose private static MemberCluster kvorum;
@@ -62,7 +62,7 @@ final class V2IT {
   }
 
   private static MemberCluster start(Product product) throws IOException {
-    Path data = Files.createTempDirectory(folder, "member");
+    Path data = Files.createTempDirectory(tempDir, "member");
     return new MemberCluster(product, data, 1).start("--enable-v2");
   }
 
@@ -190,7 +190,7 @@ final class V2IT {
   void theTree_outlivesItsMember() throws Exception {
     Call put = new Call("PUT", "/keys/kept/x", Map.of("value", "v"));
     Call get = new Call("GET", "/keys/kept", Map.of("recursive", "true", "sorted", "true"));
-    Path data = Files.createTempDirectory(folder, "member");
+    Path data = Files.createTempDirectory(tempDir, "member");
     try (var member = new MemberCluster(Product.KVORUM, data, 1).start("--enable-v2")) {
       var client = new RecordingV2Client("http://" + member.endpoints());
       client.answer(put);

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class ConfigFileWalkthroughIT {
 
   @Test
-  void everyCommand_printsWhatTheDocumentShows(@TempDir Path folder) throws Exception {
-    Walkthrough.run("config-file.txt", folder);
+  void everyCommand_printsWhatTheDocumentShows(@TempDir Path directory) throws Exception {
+    Walkthrough.run("config-file.txt", directory);
   }
 }

@@ -12,12 +12,12 @@ import org.junit.jupiter.api.io.TempDir;
 final class DiscoveryWalkthroughIT {
 
   @Test
-  void everyCommand_printsWhatTheDocumentShows(@TempDir Path folder) throws Exception {
-    Walkthrough.run("discovery.txt", folder);
+  void everyCommand_printsWhatTheDocumentShows(@TempDir Path directory) throws Exception {
+    Walkthrough.run("discovery.txt", directory);
   }
 
   @Test
-  void byAService_printsWhatTheDocumentShows(@TempDir Path folder) throws Exception {
-    Walkthrough.run("discovery-service.txt", folder);
+  void byAService_printsWhatTheDocumentShows(@TempDir Path directory) throws Exception {
+    Walkthrough.run("discovery-service.txt", directory);
   }
 }

@@ -30,7 +30,7 @@ final class DocumentIdsIT {
       "master=http://192.168.1.201:2380,node1=http://192.168.56.3:2380,"
           + "node2=http://192.168.56.4:2380";
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void oneMachine() {
@@ -81,7 +81,7 @@ final class DocumentIdsIT {
     String address = Loopback.next(2379, 2380);
     return product
         .member()
-        .with("--name=" + name, "--data-dir=" + folder.resolve(product + "-" + name))
+        .with("--name=" + name, "--data-dir=" + directory.resolve(product + "-" + name))
         .with("--initial-cluster=" + cluster, "--initial-cluster-token=" + token)
         .with("--initial-advertise-peer-urls=" + advertised)
         .with("--listen-peer-urls=http://" + address + ":2380")

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class EnvironmentFileWalkthroughIT {
 
   @Test
-  void everyCommand_printsWhatTheDocumentShows(@TempDir Path folder) throws Exception {
-    Walkthrough.run("environment-file.txt", folder);
+  void everyCommand_printsWhatTheDocumentShows(@TempDir Path directory) throws Exception {
+    Walkthrough.run("environment-file.txt", directory);
   }
 }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class ProcfileWalkthroughIT {
 
   @Test
-  void everyCommand_printsWhatTheDocumentShows(@TempDir Path folder) throws Exception {
-    Walkthrough.run("procfile.txt", folder);
+  void everyCommand_printsWhatTheDocumentShows(@TempDir Path directory) throws Exception {
+    Walkthrough.run("procfile.txt", directory);
   }
 }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class StaticClusterWalkthroughIT {
 
   @Test
-  void everyCommand_printsWhatTheDocumentShows(@TempDir Path folder) throws Exception {
-    Walkthrough.run("static-cluster.txt", folder);
+  void everyCommand_printsWhatTheDocumentShows(@TempDir Path directory) throws Exception {
+    Walkthrough.run("static-cluster.txt", directory);
   }
 }

@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
 ///
 /// ```
 /// machine NAME ADDRESS...    declares a machine with one or more addresses
-/// machine NAME same NAME     another terminal on the same machine, with its own folder
+/// machine NAME same NAME     another terminal on the same machine, with its own directory
 /// set NAME VARIABLE=VALUE    sets an environment variable for its programs
 /// port NAME PORT             sets its member's client port
 /// file NAME PATH             writes the lines below into a file
@@ -58,7 +58,7 @@ final class Walkthrough implements Golden.Interpreter, AutoCloseable {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Path UNIT = ProjectRoot.find().resolve("manifests/systemd/kvorum.service");
 
-  private final Path folder;
+  private final Path directory;
   private final Map<String, WalkthroughHost> machines = new LinkedHashMap<>();
   private final Map<String, Program> begun = new LinkedHashMap<>();
   private final Map<String, String> variables = new LinkedHashMap<>();
@@ -66,16 +66,16 @@ final class Walkthrough implements Golden.Interpreter, AutoCloseable {
   /// Who comes next.
   private CtlProgram client = CtlProgram.ETCDCTL;
 
-  private Walkthrough(Path folder) {
-    this.folder = folder;
+  private Walkthrough(Path directory) {
+    this.directory = directory;
   }
 
   /// Runs a script of the resources and compares what it shows.
-  static void run(String script, Path folder) throws Exception {
+  static void run(String script, Path directory) throws Exception {
     Program.needs("etcdctl", "old-etcdctl", "curl");
     Path file =
         ProjectRoot.find().resolve("e2e/suite/src/test/resources/walkthroughs").resolve(script);
-    try (var walkthrough = new Walkthrough(folder)) {
+    try (var walkthrough = new Walkthrough(directory)) {
       Golden.script(file, walkthrough);
     }
   }
@@ -137,7 +137,7 @@ final class Walkthrough implements Golden.Interpreter, AutoCloseable {
   }
 
   private WalkthroughHost machine(String name, List<String> addresses) throws IOException {
-    Path disk = Files.createDirectory(folder.resolve(name));
+    Path disk = Files.createDirectory(directory.resolve(name));
     if (addresses.getFirst().equals("same")) {
       WalkthroughHost same = machine(addresses.get(1));
       return new WalkthroughHost(name, same.aliases(), same, disk);

@@ -24,13 +24,13 @@ final class WalkthroughHost implements AutoCloseable {
     2379, 2380, 12380, 13000, 22379, 22380, 23000, 23790, 32379, 32380, 42379, 42380, 53001
   };
   private static final Duration START_BOUND = Duration.ofMinutes(2);
-  private static final List<String> FOLDERS = List.of("/opt/etcd", "/etc/etcd", "/var/lib/etcd");
+  private static final List<String> DIRECTORIES = List.of("/opt/etcd", "/etc/etcd", "/var/lib/etcd");
 
   private final String name;
   private final String address;
   private final String localhost;
   private final List<String> aliases;
-  private final Path folder;
+  private final Path dir;
   private final Path root = ProjectRoot.find();
   private final Map<String, String> environment = new HashMap<>();
   private final List<Program> begun = new ArrayList<>();
@@ -39,21 +39,21 @@ final class WalkthroughHost implements AutoCloseable {
 
   /// @param aliases the addresses that the walkthrough gives it
   /// @param same the machine whose addresses it has, if it is another window of that one
-  WalkthroughHost(String name, List<String> aliases, @Nullable WalkthroughHost same, Path folder)
+  WalkthroughHost(String name, List<String> aliases, @Nullable WalkthroughHost same, Path dir)
       throws IOException {
     this.name = name;
     this.address = same == null ? Loopback.next(PORTS) : same.address;
     this.localhost = same == null ? Loopback.next(PORTS) : same.localhost;
     this.aliases = List.copyOf(aliases);
-    this.folder = folder;
-    for (String directory : FOLDERS) {
-      Files.createDirectories(folder.resolve(directory.substring(1)));
+    this.dir = dir;
+    for (String directory : DIRECTORIES) {
+      Files.createDirectories(dir.resolve(directory.substring(1)));
     }
     environment.put("KVORUM", root.resolve("kvorum").toString());
     environment.put("KVORUM_BUILD", "skip");
     // How long its clients wait. A step that shows one giving up sets less.
     environment.put("PATIENCE", "100s");
-    environment.put("PATH", folder + ":" + Program.path());
+    environment.put("PATH", dir + ":" + Program.path());
     program("etcd", "exec \"$KVORUM\" node \"$@\"");
     program("kvorum", "exec \"$KVORUM\" \"$@\"");
     program(
@@ -76,7 +76,7 @@ final class WalkthroughHost implements AutoCloseable {
   }
 
   private void program(String program, String script) throws IOException {
-    Path file = Files.writeString(folder.resolve(program), "#!/bin/bash\n" + script + "\n");
+    Path file = Files.writeString(dir.resolve(program), "#!/bin/bash\n" + script + "\n");
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
   }
 
@@ -92,8 +92,8 @@ final class WalkthroughHost implements AutoCloseable {
     return address;
   }
 
-  Path folder() {
-    return folder;
+  Path directory() {
+    return dir;
   }
 
   /// A variable that every program there has.
@@ -106,11 +106,11 @@ final class WalkthroughHost implements AutoCloseable {
     clientPort = port;
   }
 
-  /// A text of the walkthrough with this machine's folders and its loopback addresses.
+  /// A text of the walkthrough with this machine's directories and its loopback addresses.
   String here(String text) {
     String mapped = text;
-    for (String directory : FOLDERS) {
-      mapped = mapped.replace(directory, folder + directory);
+    for (String directory : DIRECTORIES) {
+      mapped = mapped.replace(directory, dir + directory);
     }
     return mapped.replace("0.0.0.0", address).replace("127.0.0.1", localhost);
   }
@@ -119,18 +119,18 @@ final class WalkthroughHost implements AutoCloseable {
   String there(String text) {
     return text.replaceAll(Pattern.quote(localhost) + "\\b", "127.0.0.1")
         .replaceAll(Pattern.quote(address) + "\\b", aliases.getFirst())
-        .replace(folder.toString(), "");
+        .replace(dir.toString(), "");
   }
 
   void write(String path, String text) throws IOException {
-    Path file = path.startsWith("/") ? Path.of(here(path)) : folder.resolve(path);
+    Path file = path.startsWith("/") ? Path.of(here(path)) : dir.resolve(path);
     Files.writeString(file, text + "\n");
   }
 
   private Program.Launch shell(String command, CtlProgram client) {
     Program.Launch launch =
         Program.command("bash", "-c", command)
-            .in(folder)
+            .in(dir)
             .environment("ETCDCTL_API", environment.getOrDefault("ETCDCTL_API", "3"))
             .environment("CLIENT", client.name())
             .environment("DEFAULT_ENDPOINT", address + ":" + clientPort);
@@ -186,7 +186,7 @@ final class WalkthroughHost implements AutoCloseable {
 
   @Override
   public void close() {
-    if (Files.exists(folder.resolve("Procfile"))) {
+    if (Files.exists(dir.resolve("Procfile"))) {
       run("kvorum local -f Procfile stop", CtlProgram.KVORUM, START_BOUND);
     }
     begun.forEach(Program::close);

@@ -30,8 +30,8 @@ import javax.net.ssl.X509TrustManager;
 /// A client that attacks ports with generated [Attack] traffic and with mutated recordings of real
 /// clients. It leaves some connections open in mid-request for a while, and aborts others.
 ///
-/// Usage: `HostileClient SECONDS FOLDER URL…`. The folder may hold recordings from [Recorder], and
-/// a certificate for ports that require one.
+/// Usage: `HostileClient SECONDS DIRECTORY URL…`. The directory may hold recordings from
+/// [Recorder], and a certificate for ports that require one.
 public final class HostileClient {
 
   /// The file name suffix of a recording.
@@ -51,16 +51,16 @@ public final class HostileClient {
   private final List<Recording> recordings;
   private final SSLContext tls;
 
-  public HostileClient(Path folder, List<URI> targets)
+  public HostileClient(Path directory, List<URI> targets)
       throws IOException, GeneralSecurityException {
     this.targets = List.copyOf(targets);
-    this.recordings = recordings(folder);
-    this.tls = tls(folder.resolve(CERTIFICATE));
+    this.recordings = recordings(directory);
+    this.tls = tls(directory.resolve(CERTIFICATE));
   }
 
-  private static List<Recording> recordings(Path folder) throws IOException {
+  private static List<Recording> recordings(Path directory) throws IOException {
     var recordings = new ArrayList<Recording>();
-    try (Stream<Path> files = Files.list(folder)) {
+    try (Stream<Path> files = Files.list(directory)) {
       for (Path file : files.filter(f -> f.toString().endsWith(RECORDING)).sorted().toList()) {
         byte[] bytes = Files.readAllBytes(file);
         if (bytes.length > 0) {
@@ -118,9 +118,9 @@ public final class HostileClient {
     }
     try {
       send(connect(target, random), bytes, random);
-    } catch (IOException refused) {
+    } catch (IOException rejected) {
       // The server may close the connection at any time.
-      return name + " to " + target + ": " + refused.getMessage();
+      return name + " to " + target + ": " + rejected.getMessage();
     }
     return name + " to " + target;
   }

@@ -28,11 +28,11 @@ public final class Recorder implements AutoCloseable {
   }
 
   /// Saves the recordings so far, one file per connection.
-  public void save(Path folder, String name) throws IOException {
+  public void save(Path directory, String name) throws IOException {
     int number = 0;
     for (ByteArrayOutputStream connection : connections) {
       Files.write(
-          folder.resolve(name + number++ + HostileClient.RECORDING), connection.toByteArray());
+          directory.resolve(name + number++ + HostileClient.RECORDING), connection.toByteArray());
     }
   }
 

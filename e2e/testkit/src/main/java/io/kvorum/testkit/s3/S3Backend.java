@@ -17,7 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
 
-/// The s3proxy process. It checks signatures and digests, and keeps the buckets as folders.
+/// The s3proxy process. It checks signatures and digests, and keeps the buckets as directories.
 final class S3Backend implements AutoCloseable {
 
   static final int PORT = 9001;
@@ -96,7 +96,7 @@ final class S3Backend implements AutoCloseable {
       socket.getOutputStream().write((head + "\r\n").getBytes(ISO_8859_1));
       socket.getOutputStream().write(body);
     } catch (IOException _) {
-      // s3proxy has refused the call without reading its body. Its answer says why.
+      // s3proxy has rejected the call without reading its body. Its answer says why.
     }
   }
 

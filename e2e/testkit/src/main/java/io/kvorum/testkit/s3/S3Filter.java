@@ -27,7 +27,7 @@ public final class S3Filter {
   public enum ConditionalWrites {
     HONOURED,
     IGNORED,
-    REFUSED
+    REJECTED
   }
 
   /// How a call fails. "After" means that the store has done the work.
@@ -41,8 +41,8 @@ public final class S3Filter {
     TRUNCATED_BODY
   }
 
-  private static final S3Refusal INTERNAL_ERROR =
-      new S3Refusal(500, "InternalError", "We encountered an internal error. Please try again.");
+  private static final S3Rejection INTERNAL_ERROR =
+      new S3Rejection(500, "InternalError", "We encountered an internal error. Please try again.");
 
   private final S3Backend backend;
   private final Path buckets;
@@ -51,7 +51,7 @@ public final class S3Filter {
   private boolean strict;
   private boolean full;
   private ConditionalWrites conditionalWrites = ConditionalWrites.HONOURED;
-  private Function<S3Call, Optional<S3Refusal>> rule = _ -> Optional.empty();
+  private Function<S3Call, Optional<S3Rejection>> rule = _ -> Optional.empty();
   private double failingShare;
   private Random random = new Random(0);
   private int faults;
@@ -61,18 +61,18 @@ public final class S3Filter {
     this.buckets = buckets;
   }
 
-  /// Refuses what the strictest stores refuse: trailers, chunked signing, checksum headers, batch
-  /// deletes and conditional writes. Parts under 5 MiB are always refused.
+  /// Rejects what the strictest stores reject: trailers, chunked signing, checksum headers, batch
+  /// deletes and conditional writes. Parts under 5 MiB are always rejected.
   public synchronized void strict(boolean strict) {
     this.strict = strict;
-    conditionalWrites = strict ? ConditionalWrites.REFUSED : ConditionalWrites.HONOURED;
+    conditionalWrites = strict ? ConditionalWrites.REJECTED : ConditionalWrites.HONOURED;
   }
 
   public synchronized void conditionalWrites(ConditionalWrites conditionalWrites) {
     this.conditionalWrites = conditionalWrites;
   }
 
-  /// Refuses all new data, as Ceph does when a quota is used up.
+  /// Rejects all new data, as Ceph does when a quota is used up.
   public synchronized void full(boolean full) {
     this.full = full;
   }
@@ -89,8 +89,8 @@ public final class S3Filter {
     random = new Random(seed);
   }
 
-  /// Shows each call to a rule that may refuse it, in place of the previous rule.
-  public synchronized void refuse(Function<S3Call, Optional<S3Refusal>> rule) {
+  /// Shows each call to a rule that may reject it, in place of the previous rule.
+  public synchronized void reject(Function<S3Call, Optional<S3Rejection>> rule) {
     this.rule = rule;
   }
 
@@ -149,15 +149,15 @@ public final class S3Filter {
 
   /// One call at a time reaches s3proxy, whose lists would show half-written files.
   private synchronized Answer answer(S3Call call, byte[] body, Fault fault) throws IOException {
-    Optional<S3Refusal> refusal =
+    Optional<S3Rejection> rejection =
         switch (fault) {
-          case SLOW_DOWN -> refusal(503, "SlowDown", "Please reduce your request rate.");
+          case SLOW_DOWN -> rejection(503, "SlowDown", "Please reduce your request rate.");
           case ERROR_BEFORE -> Optional.of(INTERNAL_ERROR);
           case NONE, ERROR_AFTER, RESET_BEFORE, RESET_AFTER, TRUNCATED_BODY ->
               rule.apply(call).or(() -> byQuirk(call));
         };
-    if (refusal.isPresent()) {
-      return refused(refusal.get().status(), refusal.get());
+    if (rejection.isPresent()) {
+      return rejected(rejection.get().status(), rejection.get());
     }
     Answer answer = backend.send(call, body);
     if (locked.contains(call.path())) {
@@ -168,25 +168,25 @@ public final class S3Filter {
     }
     answer.body().close();
     // AWS sends the status of a multipart upload's end before it knows the outcome.
-    return refused(call.createsObject() && call.has("uploadId") ? 200 : 500, INTERNAL_ERROR);
+    return rejected(call.createsObject() && call.has("uploadId") ? 200 : 500, INTERNAL_ERROR);
   }
 
-  private Optional<S3Refusal> byQuirk(S3Call call) {
+  private Optional<S3Rejection> byQuirk(S3Call call) {
     if (strict && (call.has("delete") || usesNewerChecksums(call.headers()))) {
-      return refusal(400, "InvalidArgument", "No batch deletes, chunked signing or checksums.");
+      return rejection(400, "InvalidArgument", "No batch deletes, chunked signing or checksums.");
     }
     if (full && call.method().equals("PUT")) {
-      return refusal(403, "QuotaExceeded", "The bucket has reached its quota.");
+      return rejection(403, "QuotaExceeded", "The bucket has reached its quota.");
     }
     if (!call.createsObject() || !call.headers().containsKey("If-None-Match")) {
       return Optional.empty();
     }
     return switch (conditionalWrites) {
       case IGNORED -> Optional.empty();
-      case REFUSED -> refusal(501, "NotImplemented", "A header implies a missing function.");
+      case REJECTED -> rejection(501, "NotImplemented", "A header implies a missing function.");
       case HONOURED ->
           Files.exists(buckets.resolve(URLDecoder.decode(call.path().substring(1), UTF_8)))
-              ? refusal(412, "PreconditionFailed", "A precondition did not hold.")
+              ? rejection(412, "PreconditionFailed", "A precondition did not hold.")
               : Optional.empty();
     };
   }
@@ -200,12 +200,12 @@ public final class S3Filter {
                     + "|x-amz-content-sha256:.*streaming.*|.*-encoding:.*chunked.*"));
   }
 
-  private static Optional<S3Refusal> refusal(int status, String code, String message) {
-    return Optional.of(new S3Refusal(status, code, message));
+  private static Optional<S3Rejection> rejection(int status, String code, String message) {
+    return Optional.of(new S3Rejection(status, code, message));
   }
 
-  private static Answer refused(int status, S3Refusal refusal) {
+  private static Answer rejected(int status, S3Rejection rejection) {
     var headers = Headers.of("Content-Type", "application/xml");
-    return Answer.of(status, headers, refusal.xml().getBytes(UTF_8));
+    return Answer.of(status, headers, rejection.xml().getBytes(UTF_8));
   }
 }

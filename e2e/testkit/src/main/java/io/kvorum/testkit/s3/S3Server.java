@@ -21,11 +21,11 @@ import javax.net.ssl.SSLContext;
 
 /// A real S3 server, s3proxy, behind an [S3Filter]. It takes path-style requests for any region.
 ///
-/// A bucket is a folder and an object is a file, so a test can damage or delete one by hand. A
+/// A bucket is a directory and an object is a file, so a test can damage or delete one by hand. A
 /// start costs some seconds of CPU time: share one server between the tests of a class.
 ///
 /// ```
-/// try (var s3 = new S3Server(folder)) {
+/// try (var s3 = new S3Server(directory)) {
 ///   Path bucket = s3.createBucket("backups");
 ///   s3.filter().strict(true);
 ///   s3.filter().fail(0.3, seed);
@@ -50,12 +50,12 @@ public final class S3Server implements AutoCloseable {
   private final S3Backend backend;
   private final S3Filter filter;
 
-  /// Starts a server with its data in `folder`, and waits until it is ready.
-  public S3Server(Path folder) throws IOException {
+  /// Starts a server with its data in `directory`, and waits until it is ready.
+  public S3Server(Path directory) throws IOException {
     // Without this, each answer with a body waits 40 ms for a delayed acknowledgement.
     System.setProperty("sun.net.httpserver.nodelay", "true");
-    buckets = Files.createDirectories(folder.toAbsolutePath().resolve("buckets"));
-    backend = new S3Backend(address, buckets, folder.resolve("s3proxy.conf"));
+    buckets = Files.createDirectories(directory.toAbsolutePath().resolve("buckets"));
+    backend = new S3Backend(address, buckets, directory.resolve("s3proxy.conf"));
     filter = new S3Filter(backend, buckets);
     serve(HttpServer.create(), PORT);
   }
@@ -90,7 +90,7 @@ public final class S3Server implements AutoCloseable {
     ports.add(server);
   }
 
-  /// Creates a bucket unless it exists, and returns its folder.
+  /// Creates a bucket unless it exists, and returns its directory.
   public Path createBucket(String name) throws IOException {
     return Files.createDirectories(buckets.resolve(name));
   }

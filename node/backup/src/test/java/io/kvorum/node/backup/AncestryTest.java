@@ -9,7 +9,7 @@ import io.kvorum.node.backup.catalog.ArchiveListing;
 import io.kvorum.node.backup.catalog.ArchiveWriter;
 import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.backup.catalog.BackupName;
-import io.kvorum.node.backup.catalog.ClusterFolder;
+import io.kvorum.node.backup.catalog.ClusterDirectory;
 import io.kvorum.node.backup.catalog.Timeline;
 import io.kvorum.node.backup.destination.DestinationException;
 import io.kvorum.node.backup.restore.RestorePoint;
@@ -38,7 +38,7 @@ final class AncestryTest {
   private static final RetentionPolicy LAST_THREE =
       new RetentionPolicy(3, Duration.ZERO, 0, 0, 0, 0);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
   private ArchiveFixture fixture;
   private Cluster production;
   private int serial;
@@ -126,7 +126,7 @@ final class AncestryTest {
 
   @BeforeEach
   void saveProduction() {
-    fixture = new ArchiveFixture(folder);
+    fixture = new ArchiveFixture(directory);
     production = new Cluster("a");
     production.live(3);
   }
@@ -617,7 +617,7 @@ final class AncestryTest {
     production.save(Run.DELTA);
     fixture.timeline = "a-1";
 
-    try (WorkFolder work = WorkFolder.in(folder)) {
+    try (WorkDirectory work = WorkDirectory.in(directory)) {
       var retrieval = new Retrieval(fixture.catalog(), work, _ -> {});
 
       assertThat(retrieval.findAgain(new RestorePoint.Newest(), chosen.toString(), 4).upTo())
@@ -952,7 +952,7 @@ final class AncestryTest {
   }
 
   private void saveSurvivor() {
-    Path file = folder.resolve("survivor.db");
+    Path file = directory.resolve("survivor.db");
     production.store.saveSnapshot(file);
     fixture.timeline = "a-1";
     var _ = fixture.saveSurvivor(fixture.catalog(), file, "ab");
@@ -978,6 +978,6 @@ final class AncestryTest {
   }
 
   private List<BackupName> backups(String timeline) {
-    return ClusterFolder.parse(fixture.destination, timeline).orElseThrow().list().backups();
+    return ClusterDirectory.parse(fixture.destination, timeline).orElseThrow().list().backups();
   }
 }

@@ -5,7 +5,7 @@ import io.kvorum.node.backup.catalog.ArchiveWriter;
 import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.backup.catalog.BackupName;
 import io.kvorum.node.backup.catalog.Catalog;
-import io.kvorum.node.backup.catalog.ClusterFolder;
+import io.kvorum.node.backup.catalog.ClusterDirectory;
 import io.kvorum.node.backup.restore.ChainTarget;
 import io.kvorum.node.backup.restore.RestorePoint;
 import io.kvorum.node.backup.restore.Retrieval;
@@ -67,10 +67,10 @@ final class ArchiveFixture {
   /// Gets each file that a verification has saved from its data directory.
   Consumer<Path> afterSave = _ -> {};
 
-  private final Path folder;
+  private final Path directory;
 
-  ArchiveFixture(Path folder) {
-    this.folder = folder;
+  ArchiveFixture(Path directory) {
+    this.directory = directory;
   }
 
   static BackupRequest request(String owner, String id, RetentionPolicy retention) {
@@ -92,7 +92,7 @@ final class ArchiveFixture {
   }
 
   BackupOutcome run(Run run, BackupRequest request, ModelStore from) {
-    try (WorkFolder work = WorkFolder.in(folder)) {
+    try (WorkDirectory work = WorkDirectory.in(directory)) {
       var archiver = new Archiver(destination, from, work, () -> now, _ -> {});
       return switch (run) {
         case FULL -> archiver.saveFull(request);
@@ -103,13 +103,13 @@ final class ArchiveFixture {
   }
 
   String saveSurvivor(Catalog catalog, Path file, String sha256) {
-    try (WorkFolder work = WorkFolder.in(folder)) {
+    try (WorkDirectory work = WorkDirectory.in(directory)) {
       return SurvivorCopy.upload(catalog, work, file, sha256, now, _ -> {});
     }
   }
 
   Restored restore(RestorePoint point, String backup) {
-    try (WorkFolder work = WorkFolder.in(folder)) {
+    try (WorkDirectory work = WorkDirectory.in(directory)) {
       var retrieval = new Retrieval(new ArchiveListing(destination).find(timeline), work, _ -> {});
       ChainTarget target = retrieval.find(point, backup);
       Retrieval.Retrieved retrieved = retrieval.retrieve(target);
@@ -121,7 +121,7 @@ final class ArchiveFixture {
   }
 
   Catalog catalog() {
-    return ClusterFolder.parse(destination, timeline.isEmpty() ? ModelStore.CLUSTER_ID : timeline)
+    return ClusterDirectory.parse(destination, timeline.isEmpty() ? ModelStore.CLUSTER_ID : timeline)
         .orElseThrow()
         .list();
   }

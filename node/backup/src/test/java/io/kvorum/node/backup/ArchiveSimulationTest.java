@@ -41,13 +41,13 @@ final class ArchiveSimulationTest {
   private static final Pattern OFFER =
       Pattern.compile("restored is (\\d+) \\(--(?:revision \\d+|backup (\\S+))\\)");
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
-  void everyRestore_equalsTheModel_orIsRefused() {
+  void everyRestore_equalsTheModel_orIsRejected() {
     var seen = new TreeSet<String>();
-    Seeds.forEach(6, random -> new World(new ArchiveFixture(folder), random, seen).live());
-    assertThat(folder).isEmptyDirectory();
+    Seeds.forEach(6, random -> new World(new ArchiveFixture(directory), random, seen).live());
+    assertThat(directory).isEmptyDirectory();
     if (System.getProperty("seed") == null && System.getProperty("seeds") == null) {
       assertThat(seen).contains("killed", "second writer", "fork", "DAMAGED", "OUT_OF_RANGE");
     }
@@ -276,7 +276,7 @@ final class ArchiveSimulationTest {
       }
     }
 
-    /// Restores a point and compares it with the model. Null if it is refused for a true reason.
+    /// Restores a point and compares it with the model. Null if it is rejected for a true reason.
     private @Nullable Restored restore(RestorePoint point) {
       try {
         return checked(fixture.restore(point, ""));

@@ -41,12 +41,12 @@ final class ArchiveTest {
 
   private static final RetentionPolicy KEEP_ONE = new RetentionPolicy(1, Duration.ZERO, 0, 0, 0, 0);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
   private ArchiveFixture fixture;
 
   @BeforeEach
   void createFixture() {
-    fixture = new ArchiveFixture(folder);
+    fixture = new ArchiveFixture(directory);
   }
 
   @Test
@@ -58,7 +58,7 @@ final class ArchiveTest {
     BackupName delta = fixture.run(Run.DELTA).backup().backup();
     assertThat(newest().state().users()).containsExactly("alice");
     alter(delta.manifestObject());
-    assertThat(refusal(this::newest, Reason.DAMAGED))
+    assertThat(rejection(this::newest, Reason.DAMAGED))
         .startsWith("memory://c1/" + delta.manifestObject() + " is truncated or altered")
         .endsWith("restored is 2 (--revision 2)");
     assertThat(fixture.restore(new RestorePoint.AtRevision(2), "").warnings()).hasSize(1);
@@ -90,7 +90,7 @@ final class ArchiveTest {
     fixture.store.compactRevision = 1_000;
     fixture.run(Run.FULL);
     ThrowingCallable tooSmall = () -> Retrieval.requireSufficientBump(fixture.catalog(), 2, 100);
-    assertThat(refusal(tooSmall, Reason.OUT_OF_RANGE)).endsWith("--bump-revision to 1098");
+    assertThat(rejection(tooSmall, Reason.OUT_OF_RANGE)).endsWith("--bump-revision to 1098");
     Retrieval.requireSufficientBump(fixture.catalog(), 2, 1_098);
     Retrieval.requireSufficientBump(fixture.catalog(), 2, 0);
   }
@@ -111,7 +111,7 @@ final class ArchiveTest {
     BackupName removed = writeAnd(Run.DELTA);
     writeAnd(Run.DELTA);
     fixture.destination.objects.keySet().removeIf(name -> name.contains(removed.toString()));
-    assertThat(refusal(this::newest, Reason.DAMAGED))
+    assertThat(rejection(this::newest, Reason.DAMAGED))
         .contains(removed.dataObject() + " is missing");
     assertThat(fixture.run(Run.DELTA).gap()).contains(removed.dataObject());
     assertThat(newest().state().revision()).isEqualTo(4);
@@ -122,7 +122,7 @@ final class ArchiveTest {
     writeAnd(Run.FULL);
     BackupName delta = writeAnd(Run.DELTA);
     alter(delta.dataObject());
-    assertThat(refusal(() -> fixture.run(Run.VERIFY), Reason.DAMAGED)).contains("its sha256 is");
+    assertThat(rejection(() -> fixture.run(Run.VERIFY), Reason.DAMAGED)).contains("its sha256 is");
     BackupOutcome next = fixture.run(Run.DELTA);
     assertThat(next.gap()).contains(delta.dataObject());
     assertThat(next.backup().backup().chain()).isGreaterThan(delta.chain());
@@ -133,7 +133,7 @@ final class ArchiveTest {
   void mismatch_uploadsAndDeletesNoBackup_andEndsTheChain() {
     List<BackupName> before = List.of(writeAnd(Run.FULL), fixture.run(Run.FULL).backup().backup());
     fixture.store.isCorrupt = true;
-    refusal(
+    rejection(
         () -> fixture.run(Run.VERIFY, ArchiveFixture.request("", "", KEEP_ONE)),
         Reason.HASH_MISMATCH);
     assertThat(fixture.catalog().backups()).isEqualTo(before);
@@ -148,7 +148,7 @@ final class ArchiveTest {
     other.write(List.of("k"), "other", 0);
     other.write(List.of("k"), "other", 0);
     fixture.afterSave = other::saveSnapshot;
-    refusal(
+    rejection(
         () -> fixture.run(Run.VERIFY, ArchiveFixture.request("", "", KEEP_ONE)), Reason.INTERNAL);
     assertThat(fixture.catalog().backups()).isEqualTo(before);
   }
@@ -169,7 +169,7 @@ final class ArchiveTest {
       fixture.run(Run.FULL, request);
     }
     assertThat(fixture.catalog().backups()).containsExactly(old);
-    refusal(this::newest, Reason.AMBIGUOUS_CLUSTER);
+    rejection(this::newest, Reason.AMBIGUOUS_CLUSTER);
   }
 
   @Test
@@ -216,10 +216,10 @@ final class ArchiveTest {
     assertThat(fixture.run(Run.FULL, ArchiveFixture.request("a", "1", KEEP_ONE)).backup())
         .isEqualTo(first);
     BackupRequest other = ArchiveFixture.request("b", "", KEEP_ONE);
-    assertThat(refusal(() -> fixture.run(Run.FULL, other), Reason.DESTINATION_IN_USE))
+    assertThat(rejection(() -> fixture.run(Run.FULL, other), Reason.DESTINATION_IN_USE))
         .contains("belongs to \"a\"");
     fixture.run(Run.FULL, new BackupRequest(other.labels(), other.writer(), true, 0, 1, KEEP_ONE));
-    refusal(() -> new Pruner(fixture.catalog()).deleteAll("a"), Reason.DESTINATION_IN_USE);
+    rejection(() -> new Pruner(fixture.catalog()).deleteAll("a"), Reason.DESTINATION_IN_USE);
     assertThat(new Pruner(fixture.catalog()).deleteAll("b")).isPositive();
     assertThat(fixture.catalog().backups()).containsExactly(first.backup());
     assertThat(new Pruner(fixture.catalog()).deleteAll("")).isOne();
@@ -240,7 +240,7 @@ final class ArchiveTest {
   void delete_byACopyOfTheStoreBackup_isRejected() {
     BackupName made =
         fixture.run(Run.FULL, ArchiveFixture.request("", "uid", KEEP_ONE)).backup().backup();
-    refusal(
+    rejection(
         () -> new Pruner(fixture.catalog()).deleteWithDeltas(made, "copy"),
         Reason.DESTINATION_IN_USE);
     assertThat(new Pruner(fixture.catalog()).deleteWithDeltas(made, "uid")).isOne();
@@ -258,7 +258,7 @@ final class ArchiveTest {
     BackupName made = fixture.run(type, once).backup().backup();
     write();
     BackupName newest = fixture.run(Run.DELTA, schedule).backup().backup();
-    refusal(
+    rejection(
         () -> new Pruner(fixture.catalog()).deleteWithDeltas(made, "uid"),
         Reason.DESTINATION_IN_USE);
     assertThat(fixture.catalog().backups()).contains(made, newest);
@@ -320,7 +320,7 @@ final class ArchiveTest {
 
     ThrowingCallable prune = () -> new Pruner(fixture.catalog()).apply(KEEP_ONE, "");
 
-    assertThat(refusal(prune, Reason.INVALID_ARGUMENT)).contains(object, error);
+    assertThat(rejection(prune, Reason.INVALID_ARGUMENT)).contains(object, error);
     assertThat(fixture.destination.objects).containsOnlyKeys(before);
   }
 
@@ -339,10 +339,10 @@ final class ArchiveTest {
     BackupName full = writeAnd(Run.FULL);
     Map<String, byte[]> before = Map.copyOf(fixture.destination.objects);
     fixture.destination.objects.remove("c1/" + full.manifestObject());
-    assertThat(refusal(this::newest, Reason.DAMAGED)).endsWith(full.dataObject());
+    assertThat(rejection(this::newest, Reason.DAMAGED)).endsWith(full.dataObject());
     before.forEach(
         (name, bytes) -> fixture.destination.objects.put("d" + name.substring(1), bytes));
-    refusal(this::newest, Reason.AMBIGUOUS_CLUSTER);
+    rejection(this::newest, Reason.AMBIGUOUS_CLUSTER);
   }
 
   @Test
@@ -351,7 +351,7 @@ final class ArchiveTest {
     for (BackupName delta : List.of(writeAnd(Run.DELTA), writeAnd(Run.DELTA))) {
       fixture.destination.objects.remove("c1/" + delta.manifestObject());
     }
-    assertThat(refusal(this::newest, Reason.DAMAGED)).endsWith("(--backup " + full + ")");
+    assertThat(rejection(this::newest, Reason.DAMAGED)).endsWith("(--backup " + full + ")");
     assertThat(fixture.restore(new RestorePoint.Newest(), full.toString()).last()).isEqualTo(full);
   }
 
@@ -370,8 +370,8 @@ final class ArchiveTest {
   @Test
   void backupThatIsTooLargeForAnObject_isRejectedBeforeItsUpload() {
     fixture.destination.maxObjectBytes = 1_000;
-    assertThat(refusal(() -> writeAnd(Run.FULL), Reason.DESTINATION_FULL))
-        .endsWith("use a folder instead");
+    assertThat(rejection(() -> writeAnd(Run.FULL), Reason.DESTINATION_FULL))
+        .endsWith("use a directory instead");
     assertThat(fixture.destination.objects).containsOnlyKeys("c1/writer");
   }
 
@@ -400,7 +400,7 @@ final class ArchiveTest {
   @Test
   void survivorBehindTheArchive_doesNotBecomeItsNewestState() {
     write();
-    Path file = folder.resolve("survivor.db");
+    Path file = directory.resolve("survivor.db");
     fixture.store.saveSnapshot(file);
     writeAnd(Run.FULL);
 
@@ -420,22 +420,22 @@ final class ArchiveTest {
     writeAnd(Run.FULL);
     Map.copyOf(fixture.destination.objects)
         .forEach((name, bytes) -> fixture.destination.objects.put("d" + name.substring(1), bytes));
-    assertThat(refusal(this::newest, Reason.AMBIGUOUS_CLUSTER))
+    assertThat(rejection(this::newest, Reason.AMBIGUOUS_CLUSTER))
         .endsWith(
             "c1-1 (revision 2 of 2027-01-01T00:00:00Z), d1-1 (revision 2 of 2027-01-01T00:00:00Z)");
   }
 
   @Test
-  void workFolderOfAKilledRun_isRemoved_butNotOneInUse() throws IOException {
-    Files.createFile(folder.resolve("kvorum-work-1.lock"));
-    Path abandoned = Files.createDirectories(folder.resolve("kvorum-work-1/data"));
-    try (WorkFolder running = WorkFolder.in(folder)) {
+  void workDirectoryOfAKilledRun_isRemoved_butNotOneInUse() throws IOException {
+    Files.createFile(directory.resolve("kvorum-work-1.lock"));
+    Path abandoned = Files.createDirectories(directory.resolve("kvorum-work-1/data"));
+    try (WorkDirectory running = WorkDirectory.in(directory)) {
       Path file = Files.createFile(running.newPath("file"));
-      WorkFolder.in(folder).close();
+      WorkDirectory.in(directory).close();
       assertThat(abandoned).doesNotExist();
       assertThat(file).exists();
     }
-    assertThat(folder).isEmptyDirectory();
+    assertThat(directory).isEmptyDirectory();
   }
 
   private void write() {
@@ -455,7 +455,7 @@ final class ArchiveTest {
     Objects.requireNonNull(fixture.destination.objects.get("c1/" + object))[40] ^= 1;
   }
 
-  private static String refusal(ThrowingCallable work, Reason reason) {
+  private static String rejection(ThrowingCallable work, Reason reason) {
     ArchiveException failure = catchThrowableOfType(ArchiveException.class, work);
     assertThat(failure).extracting(ArchiveException::reason).isEqualTo(reason);
     return failure.text();

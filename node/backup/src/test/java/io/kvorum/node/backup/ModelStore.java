@@ -3,7 +3,7 @@ package io.kvorum.node.backup;
 import com.google.protobuf.ByteString;
 import io.kvorum.node.backup.ModelState.Change;
 import io.kvorum.node.backup.catalog.BackupManifest;
-import io.kvorum.node.backup.catalog.ClusterFolder;
+import io.kvorum.node.backup.catalog.ClusterDirectory;
 import io.kvorum.node.backup.save.LiveStore;
 import io.kvorum.node.proto.archive.ChangesEnd;
 import io.kvorum.node.proto.archive.ChangesResponse;
@@ -192,17 +192,17 @@ final class ModelStore implements LiveStore {
   }
 
   @Override
-  public Map<Integer, Long> holds(ClusterFolder folder) {
+  public Map<Integer, Long> holds(ClusterDirectory directory) {
     return heldFrom == 0 ? Map.of() : Map.of(heldTimeline, heldFrom);
   }
 
   @Override
-  public void hold(ClusterFolder folder, long firstRevision, long maxBytes) {
+  public void hold(ClusterDirectory directory, long firstRevision, long maxBytes) {
     atCall.run();
     if (!isReadable(firstRevision)) {
       throw new ArchiveException(ArchiveException.Reason.STORE_REJECTED, "compacted");
     }
     heldFrom = isEtcd ? 0 : firstRevision;
-    heldTimeline = folder.number();
+    heldTimeline = directory.number();
   }
 }

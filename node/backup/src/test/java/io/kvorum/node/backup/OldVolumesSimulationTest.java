@@ -33,7 +33,7 @@ final class OldVolumesSimulationTest {
 
   private static final List<String> KEYS = List.of("a", "b", "c");
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void restoreWithoutAWarning_continuesEverySavedState() {
@@ -46,7 +46,7 @@ final class OldVolumesSimulationTest {
   }
 
   private final class World {
-    private final ArchiveFixture fixture = new ArchiveFixture(folder);
+    private final ArchiveFixture fixture = new ArchiveFixture(directory);
     private final RandomGenerator random;
     private final List<ModelStore> volumes = new ArrayList<>();
 
@@ -159,7 +159,7 @@ final class OldVolumesSimulationTest {
     }
 
     private void saveSurvivor() {
-      Path file = folder.resolve("survivor.db");
+      Path file = directory.resolve("survivor.db");
       store.saveSnapshot(file);
       var listing = new ArchiveListing(fixture.destination);
       Timeline own = listing.ancestry().current(store.clusterId, writer());

@@ -9,7 +9,7 @@ import java.time.Duration;
 /// @param bcryptCost the bcrypt cost, which is logarithmic
 /// @param certificateNames whether the common name of a client certificate is a user name
 /// @param certificatesOptional whether clients may come without one
-/// @param awaited whether clients are refused until authentication is enabled or disabled
+/// @param awaited whether clients are rejected until authentication is enabled or disabled
 /// @param hasAdminPort if true, that holds for restored passwords in any case
 /// @param backupPasswordFile empty if the admin port has no password for backups
 /// @param importPasswordFile empty if it has none for an import

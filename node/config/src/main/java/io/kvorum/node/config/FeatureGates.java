@@ -87,7 +87,7 @@ public final class FeatureGates {
   }
 
   /// Returns a message for each attempt to change a fixed gate.
-  static List<String> refusals(Map<String, Boolean> wanted) {
+  static List<String> rejections(Map<String, Boolean> wanted) {
     var lines = new ArrayList<String>();
     for (Gate gate : ALL) {
       Boolean value = wanted.get(gate.name());

@@ -43,7 +43,7 @@ public record Flag<T>(
         name, group, type, defaultText, "No effect: " + why + ".", new FlagSupport.NoEffect(why));
   }
 
-  static <T> Flag<T> refused(
+  static <T> Flag<T> rejected(
       String name, FlagGroup group, ValueType<T> type, String defaultText, String why) {
     return new Flag<>(
         name,
@@ -51,6 +51,6 @@ public record Flag<T>(
         type,
         defaultText,
         "Not supported: " + why + ".",
-        new FlagSupport.Refused(why));
+        new FlagSupport.Rejected(why));
   }
 }

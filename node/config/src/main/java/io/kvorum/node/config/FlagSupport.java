@@ -10,7 +10,7 @@ public sealed interface FlagSupport {
   record NoEffect(String why) implements FlagSupport {}
 
   /// Only the default is accepted. Any other value fails the start, with the reason and a remedy.
-  record Refused(String why) implements FlagSupport {}
+  record Rejected(String why) implements FlagSupport {}
 
   /// An old name: the value goes to the flag that replaced it, with a warning.
   record Renamed(String to) implements FlagSupport {}

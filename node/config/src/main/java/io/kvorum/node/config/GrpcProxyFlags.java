@@ -1,7 +1,7 @@
 package io.kvorum.node.config;
 
 import static io.kvorum.node.config.Flag.noEffect;
-import static io.kvorum.node.config.Flag.refused;
+import static io.kvorum.node.config.Flag.rejected;
 import static io.kvorum.node.config.Flag.works;
 import static io.kvorum.node.config.FlagGroup.CLUSTERING;
 import static io.kvorum.node.config.FlagGroup.LOGGING;
@@ -251,13 +251,13 @@ final class GrpcProxyFlags {
                   SWITCH,
                   "false",
                   "gRPC's messages are logged at debug level"),
-              refused(
+              rejected(
                   "experimental-leasing-prefix",
                   MEMBER,
                   TEXT,
                   "",
                   "the proxy has no key leasing; it caches serializable reads without it"),
-              refused(
+              rejected(
                   "experimental-serializable-ordering",
                   MEMBER,
                   SWITCH,

@@ -78,7 +78,7 @@ final class LegacyFlags {
     flags.add(
         gate("experimental-txn-mode-write-with-shared-buffer", "TxnModeWriteWithSharedBuffer"));
     flags.add(
-        Flag.refused(
+        Flag.rejected(
             "experimental-enable-v2v3",
             MEMBER,
             ValueType.TEXT,

@@ -247,7 +247,7 @@ final class ResolvedFlags {
           notices.add(ConfigNotice.warning(text.subject(flag) + " has no effect: " + why));
         }
       }
-      case FlagSupport.Refused(String why) -> {
+      case FlagSupport.Rejected(String why) -> {
         if (!value.equals(flag.defaultValue())) {
           throw StartFailure.configuration(
               text.subject(flag) + "=" + text.text() + " is not supported: " + why);
@@ -282,7 +282,7 @@ final class ResolvedFlags {
         throw invalid(MemberFlags.FEATURE_GATES, text, e);
       }
     }
-    FeatureGates.refusals(gates).forEach(line -> notices.add(ConfigNotice.warning(line)));
+    FeatureGates.rejections(gates).forEach(line -> notices.add(ConfigNotice.warning(line)));
   }
 
   static <T> T parse(Flag<T> flag, FlagValue text) {

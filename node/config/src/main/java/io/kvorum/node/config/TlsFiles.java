@@ -95,7 +95,7 @@ public record TlsFiles(
     }
   }
 
-  /// Refuses a certificate without its key, and a key without its certificate.
+  /// Rejects a certificate without its key, and a key without its certificate.
   static void requireBoth(String certificate, String certificateFlag, String key, String keyFlag) {
     if (certificate.isEmpty() != key.isEmpty()) {
       String set = certificate.isEmpty() ? keyFlag : certificateFlag;

@@ -52,7 +52,7 @@ record YamlDocument(@Nullable Node root, boolean hasMore) {
     }
   }
 
-  /// Refuses aliases that contain themselves, or that double the document with each line.
+  /// Rejects aliases that contain themselves, or that double the document with each line.
   private static Node bounded(Node root) {
     var nodes = new ArrayList<>(List.of(root));
     for (int i = 0; i < nodes.size(); i++) {

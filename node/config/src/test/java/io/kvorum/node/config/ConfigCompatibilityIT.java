@@ -24,7 +24,7 @@ final class ConfigCompatibilityIT {
   private static final Duration BOUND = Duration.ofMinutes(2);
 
   /// What etcd says when it has read the file and found nothing wrong in it: there is no such
-  /// folder.
+  /// directory.
   private static final String READ = "failed to list data directory";
 
   private static final String URLS =
@@ -77,15 +77,15 @@ final class ConfigCompatibilityIT {
           "name: m",
           "# nothing but a remark");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void filesThatEtcdTakes_areTaken() throws IOException {
-    assertThat(isTakenByEtcd(Files.writeString(folder.resolve("plain.yaml"), URLS))).isTrue();
+    assertThat(isTakenByEtcd(Files.writeString(directory.resolve("plain.yaml"), URLS))).isTrue();
     Seeds.forEach(
         SEEDS,
         random -> {
-          Path file = folder.resolve("etcd.yaml");
+          Path file = directory.resolve("etcd.yaml");
           String text = file(random);
           Files.writeString(file, text);
           if (isTakenByEtcd(file)) {

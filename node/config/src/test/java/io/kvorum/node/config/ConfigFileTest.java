@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ConfigFileTest {
   private final List<ConfigNotice> notices = new ArrayList<>();
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @ParameterizedTest
   @ValueSource(
@@ -113,7 +113,7 @@ final class ConfigFileTest {
   }
 
   private Map<String, String> read(String text, Charset charset) throws IOException {
-    Path file = Files.writeString(folder.resolve("node.yaml"), text, charset);
+    Path file = Files.writeString(directory.resolve("node.yaml"), text, charset);
     var values = new TreeMap<String, String>();
     ConfigFile.read(file.toString(), notices::add, ConfigFileTest::asWithTls)
         .forEach((flag, value) -> values.put(flag, value.text()));

@@ -26,7 +26,7 @@ final class ConfigGoldenTest {
   private static final Path RESOURCES = Path.of("src/test/resources/golden");
   private static final NodeConfigReader.LocalHost LOCAL_HOST = () -> "10.1.2.3";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @TestFactory
   List<DynamicTest> scripts() {
@@ -65,7 +65,7 @@ final class ConfigGoldenTest {
       case "flags" -> read(command.args(), environment(command.input()));
       case "relay" -> readRelay(command.args());
       case "file" -> {
-        Path file = folder.resolve("node.yaml");
+        Path file = directory.resolve("node.yaml");
         Files.writeString(file, command.input());
         var arguments = new java.util.ArrayList<>(command.args());
         arguments.add("--config-file=" + file);

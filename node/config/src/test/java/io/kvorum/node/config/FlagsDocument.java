@@ -12,7 +12,7 @@ final class FlagsDocument {
             # Flags of a member
 
             Generated from the table of flags; a test compares it. `works` does what it says, `no effect` is
-            logged with the reason, and `refused` stops the start. The last two apply to a flag that is set to
+            logged with the reason, and `rejected` stops the start. The last two apply to a flag that is set to
             anything but its default. Every flag is also an environment variable (`ETCD_` + upper case,
             underscores) and a key of the YAML file; see [node/README.md](../../node/README.md).
             """);
@@ -43,7 +43,7 @@ final class FlagsDocument {
     return switch (flag.support()) {
       case FlagSupport.Works() -> "works";
       case FlagSupport.NoEffect(_) -> "no effect";
-      case FlagSupport.Refused(_) -> "refused";
+      case FlagSupport.Rejected(_) -> "rejected";
       case FlagSupport.Renamed(_), FlagSupport.Gate(_) -> "old name";
     };
   }

@@ -29,7 +29,7 @@ final class ProxyDocument {
         the member checks it, and joins the shared watch when it has caught up. Events for a slow client
         are buffered up to 4 MiB of heap per shared watch and 32 MiB in all. Beyond that, the client catches up on
         its own watch. A compaction cancels only the watches that still need the compacted events.
-        A proxy with 1Gi holds 200,000 watches of different short keys, or twice as many of the same. Beyond its memory it refuses new ones.
+        A proxy with 1Gi holds 200,000 watches of different short keys, or twice as many of the same. Beyond its memory it rejects new ones.
         The more they take, the less is left for large responses. A revision that does not fit cancels the watches that need it.
       - **When a member is lost**, watches resume on another one. Their streams end after five seconds
         without any member, or at once if the client requires a leader and there is none. Other calls in
@@ -79,7 +79,7 @@ final class ProxyDocument {
 
       - An unreachable endpoint is skipped. It is tried again after `--retry-delay`, or when all others
         have failed too.
-      - An endpoint that leads back to the gateway is refused.
+      - An endpoint that leads back to the gateway is rejected.
       - If the gateway runs out of sockets, it logs that and closes the client's connection. It does not
         mark the endpoints as failed.
       - It reads from one side only as fast as the other side accepts, and supports half-closed

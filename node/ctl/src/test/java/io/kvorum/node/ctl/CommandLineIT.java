@@ -111,7 +111,7 @@ final class CommandLineIT {
   }
 
   @Test
-  void environment_isReadAndConflictsAreRefused() {
+  void environment_isReadAndConflictsAreRejected() {
     var json = Map.of("ETCDCTL_WRITE_OUT", "json", "ETCDCTL_ENDPOINTS", "");
     CommandRun conflict = CommandRun.of(List.of("get", "x", "-w", "simple"), "", json);
     assertThat(conflict.errors())

@@ -32,8 +32,8 @@ final class CtlProcessIT {
   @AutoClose private EtcdServer server;
 
   @BeforeAll
-  void start(@TempDir Path folder) {
-    server = new EtcdServer(folder);
+  void start(@TempDir Path directory) {
+    server = new EtcdServer(directory);
   }
 
   /// The client as users start it.
@@ -195,9 +195,9 @@ final class CtlProcessIT {
   }
 
   @Test
-  void watch_goesOnAtTheNextEndpoint(@TempDir Path folder) {
+  void watch_goesOnAtTheNextEndpoint(@TempDir Path directory) {
     // The second server has a history of its own; what counts is that the watch moves there.
-    try (var first = new EtcdServer(folder);
+    try (var first = new EtcdServer(directory);
         Program watch =
             ctl("watch", "moved")
                 .environment("ETCDCTL_ENDPOINTS", first.endpoint() + "," + server.endpoint())

@@ -27,13 +27,13 @@ final class MirrorCommandIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  private Path folder = Path.of("");
+  private Path directory = Path.of("");
   @AutoClose private EtcdServer source;
 
   @BeforeAll
-  void start(@TempDir Path folder) throws IOException {
-    this.folder = folder;
-    source = new EtcdServer(Files.createDirectory(folder.resolve("source")));
+  void start(@TempDir Path directory) throws IOException {
+    this.directory = directory;
+    source = new EtcdServer(Files.createDirectory(directory.resolve("source")));
   }
 
   @ParameterizedTest
@@ -46,8 +46,8 @@ final class MirrorCommandIT {
       })
   void mirrors_areTheSame(String flags) throws IOException {
     String name = Integer.toHexString(flags.hashCode());
-    try (var stocks = new EtcdServer(Files.createDirectory(folder.resolve(name + "-stock")));
-        var ours = new EtcdServer(Files.createDirectory(folder.resolve(name + "-ours")))) {
+    try (var stocks = new EtcdServer(Files.createDirectory(directory.resolve(name + "-stock")));
+        var ours = new EtcdServer(Files.createDirectory(directory.resolve(name + "-ours")))) {
       put("a/1", "one");
       put("a/2", "two");
       put("b/1", "other");
@@ -98,7 +98,7 @@ final class MirrorCommandIT {
   }
 
   @Test
-  void wrongArguments_areRefused() {
+  void wrongArguments_areRejected() {
     CommandRun none = CommandRun.of("make-mirror");
     assertThat(none.errors()).isEqualTo("Error: make-mirror takes one destination argument\n");
     assertThat(none.exitCode()).isEqualTo(128);

@@ -43,8 +43,8 @@ final class SameServerIT {
   private String revision = "";
 
   @BeforeAll
-  void start(@TempDir Path folder) {
-    server = new EtcdServer(folder);
+  void start(@TempDir Path directory) {
+    server = new EtcdServer(directory);
     run("put", "w0", "before");
     run("put", "w1", "a");
     run("put", "w1", "b");
@@ -197,8 +197,8 @@ final class SameServerIT {
   }
 
   @Test
-  void alarms_areTheSame(@TempDir Path folder) {
-    try (var full = new EtcdServer(folder, "--quota-backend-bytes=60000")) {
+  void alarms_areTheSame(@TempDir Path directory) {
+    try (var full = new EtcdServer(directory, "--quota-backend-bytes=60000")) {
       var environment = CommandRun.patientWith(full);
       String value = "x".repeat(20_000);
       Await.until(
@@ -245,8 +245,8 @@ final class SameServerIT {
   }
 
   @Test
-  void users_signIn(@TempDir Path folder) {
-    try (var guarded = new EtcdServer(folder)) {
+  void users_signIn(@TempDir Path directory) {
+    try (var guarded = new EtcdServer(directory)) {
       var environment = CommandRun.patientWith(guarded);
       CommandRun.of(List.of("put", "k", "v"), "", environment);
       for (String line :

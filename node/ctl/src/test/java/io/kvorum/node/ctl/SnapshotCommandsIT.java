@@ -24,12 +24,12 @@ final class SnapshotCommandsIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void savedFiles_areSoundForBoth() throws IOException {
-    Path ours = folder.resolve("ours.db");
-    try (var server = new EtcdServer(Files.createDirectory(folder.resolve("etcd")))) {
+    Path ours = directory.resolve("ours.db");
+    try (var server = new EtcdServer(Files.createDirectory(directory.resolve("etcd")))) {
       var environment = CommandRun.patientWith(server);
       for (String line :
           List.of(
@@ -41,7 +41,7 @@ final class SnapshotCommandsIT {
           .isEqualTo(
               new CommandRun(0, "Snapshot saved at " + ours + "\nServer version 3.6.0\n", ""));
     }
-    assertThat(folder.resolve("ours.db.part")).doesNotExist();
+    assertThat(directory.resolve("ours.db.part")).doesNotExist();
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(ours)))
         .as("it holds the hashes of passwords")
         .isEqualTo("rw-------");
@@ -54,7 +54,7 @@ final class SnapshotCommandsIT {
         String[] words = (line + " " + ours).split(" ", -1);
         CommandRun run = CommandRun.of(words);
         // etcdutl writes to the file that it hashes.
-        words[words.length - 1] = Files.copy(ours, folder.resolve(line)).toString();
+        words[words.length - 1] = Files.copy(ours, directory.resolve(line)).toString();
         Program.Result stock = Program.command("etcdutl").with(words).run(BOUND);
         assertThat(run.output()).as(line).isEqualTo(stock.rawOutput());
         assertThat(run.exitCode()).as(line).isEqualTo(stock.exitCode());
@@ -75,7 +75,7 @@ final class SnapshotCommandsIT {
   }
 
   private String status(byte[] bytes) throws IOException {
-    Path file = Files.write(folder.resolve("damaged.db"), bytes);
+    Path file = Files.write(directory.resolve("damaged.db"), bytes);
     CommandRun run = CommandRun.of("snapshot", "status", file.toString());
     assertThat(run.exitCode()).isEqualTo(1);
     assertThat(run.output()).isEmpty();
@@ -85,7 +85,7 @@ final class SnapshotCommandsIT {
 
   @Test
   void unreachableMember_leavesNoFile() {
-    Path file = folder.resolve("never.db");
+    Path file = directory.resolve("never.db");
     CommandRun run =
         CommandRun.of(
             List.of("snapshot", "save", file.toString(), "--command-timeout=200ms"),
@@ -93,6 +93,6 @@ final class SnapshotCommandsIT {
             Map.of("ETCDCTL_ENDPOINTS", "127.0.0.1:1"));
     assertThat(run.exitCode()).isEqualTo(5);
     assertThat(run.errors()).isEqualTo("Error: context deadline exceeded\n");
-    assertThat(folder).isEmptyDirectory();
+    assertThat(directory).isEmptyDirectory();
   }
 }

@@ -45,7 +45,7 @@ final class StockEtcdctlIT {
   /// Decimal and hexadecimal ids share a mask, because a hexadecimal one may have no letter.
   private static final Pattern ID = Pattern.compile("\\b[0-9a-f]{11,20}\\b");
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @TestFactory
   Stream<DynamicTest> sameAsStock() throws IOException {
@@ -78,7 +78,7 @@ final class StockEtcdctlIT {
 
   /// @param format flags for each line, except those whose output is read for an id
   private void compare(Path file, String format) throws Exception {
-    Path data = Files.createDirectory(folder.resolve(file.getFileName()));
+    Path data = Files.createDirectory(directory.resolve(file.getFileName()));
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
         var stockServer = new EtcdServer(Files.createDirectory(data.resolve("stock")));
         var ourServer = new EtcdServer(Files.createDirectory(data.resolve("ours")))) {
@@ -128,7 +128,7 @@ final class StockEtcdctlIT {
         words.subList(at, at + 2).clear();
       }
       var environment = new HashMap<>(CommandRun.patientWith(server));
-      // Both clients refuse a flag beside its variable.
+      // Both clients reject a flag beside its variable.
       environment.keySet().removeIf(name -> name.endsWith("_TIMEOUT") && line.contains("-timeout"));
       while (words.getFirst().matches("[A-Z_]+=.*")) {
         String[] pair = words.removeFirst().split("=", 2);

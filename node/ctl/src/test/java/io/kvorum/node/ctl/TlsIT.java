@@ -28,20 +28,20 @@ final class TlsIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  private Path folder = Path.of("");
+  private Path directory = Path.of("");
   private String endpoint = "";
   private Program server = Program.command("true").start();
 
   @BeforeAll
-  void start(@TempDir Path folder) throws IOException {
-    this.folder = folder;
+  void start(@TempDir Path directory) throws IOException {
+    this.directory = directory;
     String address = Loopback.next(2379, 2380, 2381);
     endpoint = "https://" + address + ":2379";
     openssl("req -x509 -newkey rsa:2048 -nodes -keyout ca.key -out ca.crt -subj /CN=ca -days 2");
     openssl("ecparam -name prime256v1 -genkey -noout -out ec.key");
     openssl("genrsa -traditional -out rsa.key 2048");
     openssl("genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-384 -out pkcs8.key");
-    Files.writeString(folder.resolve("names"), "subjectAltName=IP:" + address);
+    Files.writeString(directory.resolve("names"), "subjectAltName=IP:" + address);
     for (String name : List.of("ec", "rsa", "pkcs8")) {
       openssl("req -new -key " + name + ".key -subj /CN=client -out " + name + ".csr");
       openssl(
@@ -55,13 +55,13 @@ final class TlsIT {
     String peer = "http://" + address + ":2380";
     server.close();
     server =
-        Program.command("etcd", "--name=tls", "--data-dir=" + folder.resolve("data"))
+        Program.command("etcd", "--name=tls", "--data-dir=" + directory.resolve("data"))
             .with("--listen-client-urls=" + endpoint, "--advertise-client-urls=" + endpoint)
             .with("--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer)
             .with("--initial-cluster=tls=" + peer, "--client-cert-auth")
             .with("--cert-file=rsa.crt", "--key-file=rsa.key", "--trusted-ca-file=ca.crt")
             .with("--listen-metrics-urls=http://" + address + ":2381")
-            .in(folder)
+            .in(directory)
             .start();
     Http.awaitOk(server, "http://" + address + ":2381/health", BOUND);
   }
@@ -73,7 +73,7 @@ final class TlsIT {
 
   private void openssl(String arguments) {
     Program.Result result =
-        Program.command("openssl").with(arguments.split(" ", -1)).in(folder).run(BOUND);
+        Program.command("openssl").with(arguments.split(" ", -1)).in(directory).run(BOUND);
     assertThat(result.exitCode()).as(arguments + ": " + result.errors()).isZero();
   }
 
@@ -81,9 +81,9 @@ final class TlsIT {
     return within("2m", words);
   }
 
-  /// A client that is refused goes on trying, and says why when its time is over. Its time must be
+  /// A client that is rejected goes on trying, and says why when its time is over. Its time must be
   /// enough for one attempt, however slow the machine is.
-  private CommandRun refused(String... words) {
+  private CommandRun rejected(String... words) {
     for (int seconds = 1; ; seconds *= 2) {
       CommandRun run = within(seconds + "s", words);
       if (!run.errors().equals("Error: context deadline exceeded\n")
@@ -101,7 +101,7 @@ final class TlsIT {
   }
 
   private String file(String name) {
-    return folder.resolve(name).toString();
+    return directory.resolve(name).toString();
   }
 
   @ParameterizedTest
@@ -122,10 +122,10 @@ final class TlsIT {
   }
 
   @Test
-  void unknownServers_areRefusedUnlessToldOtherwise() {
-    CommandRun refused = refused("get", "k", "--cert", file("ec.crt"), "--key", file("ec.key"));
-    assertThat(refused.exitCode()).isEqualTo(1);
-    assertThat(refused.errors())
+  void unknownServers_areRejectedUnlessToldOtherwise() {
+    CommandRun rejected = rejected("get", "k", "--cert", file("ec.crt"), "--key", file("ec.key"));
+    assertThat(rejected.exitCode()).isEqualTo(1);
+    assertThat(rejected.errors())
         .contains("endpoint " + endpoint + ": ", "Error: context deadline exceeded\n");
     CommandRun skipped =
         ctl(
@@ -144,8 +144,8 @@ final class TlsIT {
   void expiredAuthority_isNotTrusted() {
     openssl("req -new -key ca.key -subj /CN=ca -out ca.csr");
     openssl("x509 -req -in ca.csr -signkey ca.key -days -1 -out expired.crt");
-    CommandRun refused =
-        refused(
+    CommandRun rejected =
+        rejected(
             "get",
             "k",
             "--cacert",
@@ -154,7 +154,7 @@ final class TlsIT {
             file("ec.crt"),
             "--key",
             file("ec.key"));
-    assertThat(refused.errors()).contains("CN=ca expired at ");
+    assertThat(rejected.errors()).contains("CN=ca expired at ");
   }
 
   @Test
@@ -166,7 +166,7 @@ final class TlsIT {
                 + "]\n");
     assertThat(ctl("get", "k", "--cacert", file("none")).errors())
         .isEqualTo("Error: open " + file("none") + ": no such file or directory\n");
-    Files.writeString(folder.resolve("text"), "nothing of use\n");
+    Files.writeString(directory.resolve("text"), "nothing of use\n");
     CommandRun wrong = ctl("get", "k", "--cacert", file("text"));
     assertThat(wrong.errors()).contains("cannot load the TLS files", "holds no certificate");
     assertThat(wrong.exitCode()).isEqualTo(128);

@@ -124,9 +124,9 @@ final class V2EtcdctlIT {
   @AutoClose private EtcdServer ours;
 
   @BeforeAll
-  void start(@TempDir Path folder) throws Exception {
-    theirs = EtcdServer.withApiV2(Files.createDirectory(folder.resolve("theirs")));
-    ours = EtcdServer.withApiV2(Files.createDirectory(folder.resolve("ours")));
+  void start(@TempDir Path directory) throws Exception {
+    theirs = EtcdServer.withApiV2(Files.createDirectory(directory.resolve("theirs")));
+    ours = EtcdServer.withApiV2(Files.createDirectory(directory.resolve("ours")));
   }
 
   private record Printed(int exitCode, String output, String errors) {}
@@ -200,8 +200,8 @@ final class V2EtcdctlIT {
   }
 
   @Test
-  void watchesGoOn_andRunCommands(@TempDir Path folder) {
-    try (var server = EtcdServer.withApiV2(folder)) {
+  void watchesGoOn_andRunCommands(@TempDir Path directory) {
+    try (var server = EtcdServer.withApiV2(directory)) {
       watch(server.endpoint());
     }
   }
@@ -249,7 +249,7 @@ final class V2EtcdctlIT {
   }
 
   @Test
-  void whatCannotBeDone_isSaid(@TempDir Path folder) throws Exception {
+  void whatCannotBeDone_isSaid(@TempDir Path directory) throws Exception {
     assertThat(own("nosuch", "").exitCode()).isEqualTo(3);
     assertThat(own("--nosuch get a", "").errors())
         .isEqualTo("Error:  flag provided but not defined: -nosuch\n");
@@ -267,10 +267,10 @@ final class V2EtcdctlIT {
     assertThat(unreachable.exitCode()).isEqualTo(2);
     assertThat(unreachable.errors()).contains("unavailable or misconfigured");
     assertThat(own(List.of("--endpoints", "x:y", "get", "a"), "").exitCode()).isEqualTo(128);
-    try (var without = new EtcdServer(folder)) {
-      Printed refused = own(List.of("--endpoints", without.endpoint(), "get", "a"), "");
-      assertThat(refused.exitCode()).isEqualTo(4);
-      assertThat(refused.errors()).contains("API v2 is not enabled");
+    try (var without = new EtcdServer(directory)) {
+      Printed rejected = own(List.of("--endpoints", without.endpoint(), "get", "a"), "");
+      assertThat(rejected.exitCode()).isEqualTo(4);
+      assertThat(rejected.errors()).contains("API v2 is not enabled");
     }
   }
 
@@ -287,10 +287,10 @@ final class V2EtcdctlIT {
   }
 
   @Test
-  void membersComeAndGo(@TempDir Path folder) throws Exception {
+  void membersComeAndGo(@TempDir Path directory) throws Exception {
     var printed = new ArrayList<List<String>>();
     for (String name : List.of("stock", "own")) {
-      try (var server = EtcdServer.withApiV2(Files.createDirectory(folder.resolve(name)))) {
+      try (var server = EtcdServer.withApiV2(Files.createDirectory(directory.resolve(name)))) {
         printed.add(lines(change(name, server, "member add m2 http://127.0.0.1:1")));
         printed.add(lines(change(name, server, "member list")));
       }

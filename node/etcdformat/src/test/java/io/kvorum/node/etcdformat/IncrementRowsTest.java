@@ -120,10 +120,10 @@ final class IncrementRowsTest {
     private void backUp(String archive) {
       try (ReadView view = member.kv.view()) {
         Chain chain = chains.get(archive);
-        boolean isRefused = chain != null && view.archive().refusal(chain.revision() + 1) != null;
-        assertThat(isRefused && !hasTightBounds).as("a generous hold was not kept").isFalse();
+        boolean isRejected = chain != null && view.archive().rejection(chain.revision() + 1) != null;
+        assertThat(isRejected && !hasTightBounds).as("a generous hold was not kept").isFalse();
         Chain next =
-            chain == null || isRefused
+            chain == null || isRejected
                 ? new Chain(keyRows(view), view.revision())
                 : extended(chain, view);
         chains.put(archive, next);

@@ -30,7 +30,7 @@ final class ImageEntryPoint {
       return words.subList(1, words.size());
     }
     Stream.of(System.getenv().getOrDefault("PATH", "").split(":", -1))
-        .map(folder -> Path.of(folder).resolve(first))
+        .map(directory -> Path.of(directory).resolve(first))
         .filter(file -> Files.isRegularFile(file) && Files.isExecutable(file))
         .findFirst()
         .ifPresent(program -> execute(program, words));

@@ -18,13 +18,13 @@ final class MemberConfigs {
   static MemberConfig of(
       NodeConfig config,
       Bootstrap.Decision decision,
-      MemberConfig.Folders folders,
+      MemberConfig.Directories directories,
       MemberConfig.Peers peers,
       NodeTls tls) {
     return new MemberConfig(
         decision.identity(),
         decision.bootstrapMode(),
-        folders,
+        directories,
         peers,
         config.cluster().advertiseClientUrls().stream().map(Url::text).toList(),
         config.timing(),

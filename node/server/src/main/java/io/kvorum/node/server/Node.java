@@ -136,7 +136,7 @@ final class Node {
         damage.forget();
       }
       damage.check();
-      // A new member refuses clients, because it may wait for its cluster without end.
+      // A new member rejects clients, because it may wait for its cluster without end.
       if (directory.isFormed()) {
         ClientPorts.listenEarly(config.listen(), early);
       }
@@ -242,7 +242,7 @@ final class Node {
       try {
         member =
             start.start(
-                MemberConfigs.of(config, decision, directory.folders(), peers, tls),
+                MemberConfigs.of(config, decision, directory.directories(), peers, tls),
                 port,
                 new RecordingListeners(listeners, directory),
                 new Events(directory, damage, metrics));

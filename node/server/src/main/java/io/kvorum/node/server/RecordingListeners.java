@@ -35,8 +35,8 @@ final class RecordingListeners implements ClientListeners {
   }
 
   @Override
-  public void drain(long refuseMillis) {
-    listeners.drain(refuseMillis);
+  public void drain(long rejectMillis) {
+    listeners.drain(rejectMillis);
   }
 
   @Override

@@ -20,7 +20,7 @@ import io.kvorum.node.proto.etcd.WatchCreateRequest;
 import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
-import io.kvorum.node.server.cluster.raftsnapshot.StateFolder;
+import io.kvorum.node.server.cluster.raftsnapshot.StateDirectory;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.server.status.LocalStatus.Probe;
 import io.kvorum.node.transport.logging.Logs;
@@ -111,19 +111,19 @@ final class WarmUp implements AutoCloseable {
       pause();
     }
     // The name is fixed, so that the next start removes what a killed process has left.
-    Path folder =
+    Path directory =
         Path.of(
             System.getProperty("java.io.tmpdir"),
             "kvorum-warm-up-" + Long.toHexString(member.currentStatus().memberId()));
     try {
-      StateFolder.delete(folder);
+      StateDirectory.delete(directory);
       Files.createDirectory(
-          folder,
+          directory,
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-      Thread cluster = spawn(() -> runWarmUp(folder));
+      Thread cluster = spawn(() -> runWarmUp(directory));
       awaitCompilers();
       cluster.join();
-      StateFolder.delete(folder);
+      StateDirectory.delete(directory);
     } catch (IOException | UncheckedIOException | InterruptedException e) {
       end.complete(e.toString());
     }
@@ -180,14 +180,14 @@ final class WarmUp implements AutoCloseable {
         });
   }
 
-  private void runWarmUp(Path folder) throws IOException, InterruptedException {
+  private void runWarmUp(Path directory) throws IOException, InterruptedException {
     var scratch = new ArrayList<Node>();
     var threads = new ArrayList<Thread>();
     var channels = new ArrayList<ManagedChannel>();
     try {
       List<Integer> ports = freePorts();
       for (int i = 0; i < 2 && !end.isDone(); i++) {
-        Node node = nodes.apply(config(folder.resolve("m" + i), i, ports));
+        Node node = nodes.apply(config(directory.resolve("m" + i), i, ports));
         scratch.add(node);
         threads.add(spawn(node::runWarmUp));
       }
@@ -195,7 +195,7 @@ final class WarmUp implements AutoCloseable {
         pause();
       }
       for (int i = 0; i < CLIENTS && !end.isDone(); i++) {
-        ManagedChannel channel = connect(folder.resolve("m" + i % 2), ports.get(2 + i % 2));
+        ManagedChannel channel = connect(directory.resolve("m" + i % 2), ports.get(2 + i % 2));
         channels.add(channel);
         String prefix = "/warm-up/" + i + "/";
         threads.add(spawn(() -> load(channel, prefix)));

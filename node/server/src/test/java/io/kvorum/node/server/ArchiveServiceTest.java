@@ -39,11 +39,11 @@ final class ArchiveServiceTest {
   private static final long AMPLE_BYTES = 1 << 30;
   private static final String COMPACTED = "OUT_OF_RANGE " + ApiError.COMPACTED.text();
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void follower_sendsHeldChangesAndSamples_untilTheHoldBreaks() throws Exception {
-    try (var cluster = LocalCluster.started(folder, 3)) {
+    try (var cluster = LocalCluster.started(directory, 3)) {
       LocalCluster.Node follower = cluster.follower();
       holdUntilDone(follower, 2, AMPLE_BYTES);
       long before = System.currentTimeMillis();
@@ -96,7 +96,7 @@ final class ArchiveServiceTest {
   @Test
   @Tag("slow")
   void releasedHold_givesItsDiskSpaceBack() throws Exception {
-    try (var cluster = LocalCluster.started(folder, 1)) {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
       holdUntilDone(node, 2, AMPLE_BYTES);
       var random = new SplittableRandom(1);
@@ -129,7 +129,7 @@ final class ArchiveServiceTest {
 
   @Test
   void wideRevision_isSplitOverMessages_butSentWhole() throws Exception {
-    try (var cluster = LocalCluster.started(folder, 1)) {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
       var txn = TxnRequest.newBuilder();
       for (int i = 0; i < 100; i++) {
@@ -150,8 +150,8 @@ final class ArchiveServiceTest {
   }
 
   @Test
-  void badRequests_areRefused() throws Exception {
-    try (var cluster = LocalCluster.started(folder, 1)) {
+  void badRequests_areRejected() throws Exception {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
       holdUntilDone(node, 1, 1);
       for (int i = 1; i < Hold.MAX_HOLDS; i++) {

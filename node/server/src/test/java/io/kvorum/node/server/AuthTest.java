@@ -87,7 +87,7 @@ class AuthTest {
   private static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static void enable(LocalCluster.Node node) {
     addUsers(node);
@@ -131,7 +131,7 @@ class AuthTest {
 
   @Test
   void witness_isOnlyRoot_andNamesThisCluster() {
-    try (var cluster = LocalCluster.started(folder, 1)) {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       enable(cluster.node(1));
       var backend = (Backend) cluster.node(1).status();
       String own = Long.toHexString(LocalCluster.CLUSTER_ID);
@@ -162,7 +162,7 @@ class AuthTest {
   /// What a stream said of its caller when it began counts once that is asked for.
   @Test
   void streamFromBeforeAuth_isItsCallers() throws Exception {
-    try (var cluster = LocalCluster.started(folder, 1)) {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       var node = cluster.node(1);
       var responses = new LinkedBlockingQueue<WatchResponse>();
       var requests =
@@ -204,7 +204,7 @@ class AuthTest {
   /// The log has these writes behind the command that enables auth, but without their user.
   @Test
   void writesUnderWayWhenAuthBegins_areMadeInTheirUsersName() throws Exception {
-    try (var cluster = LocalCluster.started(folder, 1)) {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       var node = cluster.node(1);
       addUsers(node);
       var answers = new LinkedBlockingQueue<String>();
@@ -243,7 +243,7 @@ class AuthTest {
 
   @Test
   void observerOfAnElection_endsWithItsRights() {
-    try (var cluster = LocalCluster.started(folder, 1)) {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       var node = cluster.node(1);
       Calls.put(node, "election/1", "public");
       var leaders =
@@ -261,10 +261,10 @@ class AuthTest {
 
   @Test
   void observerWithASignedToken_outlastsOtherChanges() throws Exception {
-    Path secret = Files.writeString(folder.resolve("secret"), "secret");
+    Path secret = Files.writeString(directory.resolve("secret"), "secret");
     var tokens = TokenSpec.parse("jwt,sign-method=HS256,priv-key=" + secret);
     var settings = new AuthSettings(tokens, TokenSpec.DEFAULT_TTL, 4, false);
-    try (var cluster = LocalCluster.of(folder, 1).withAuth(settings).start()) {
+    try (var cluster = LocalCluster.of(directory, 1).withAuth(settings).start()) {
       var node = cluster.node(1);
       Calls.put(node, "election/1", "first");
       Calls.put(node, "election/2", "second");
@@ -311,7 +311,7 @@ class AuthTest {
 
   @Test
   void tokenIsGoodAtEveryMemberAtOnce_andSoAreItsUsersRights() {
-    try (var cluster = LocalCluster.started(folder, 3)) {
+    try (var cluster = LocalCluster.started(directory, 3)) {
       enable(cluster.node(1));
       for (int i = 0; i < 18; i++) {
         String token = signIn(cluster.node(1 + i % 3), "user", "user");
@@ -328,7 +328,7 @@ class AuthTest {
 
   @Test
   void tokenEnds_withItsPassword_withAuth_andWithTheMember() {
-    try (var cluster = LocalCluster.started(folder, 1)) {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
       enable(node);
       String root = signIn(node, "root", "root");
@@ -365,7 +365,7 @@ class AuthTest {
 
   @Test
   void everyOtherService_asksWhoCalls() throws Exception {
-    try (var cluster = LocalCluster.started(folder, 1)) {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
       enable(node);
       String root = signIn(node, "root", "root");
@@ -403,7 +403,7 @@ class AuthTest {
   @Test
   void everyMethodOfTheProtocol_isClosedToNobody() throws Exception {
     var text = new StringBuilder();
-    try (var cluster = LocalCluster.started(folder, 1)) {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
       enable(node);
       String user = signIn(node, "user", "user");
@@ -471,8 +471,8 @@ class AuthTest {
 
     @Override
     public void onMessage(S message) {
-      boolean refused = message instanceof WatchResponse watch && watch.getCanceled();
-      end.complete(refused ? ((WatchResponse) message).getCancelReason() : "an answer");
+      boolean rejected = message instanceof WatchResponse watch && watch.getCanceled();
+      end.complete(rejected ? ((WatchResponse) message).getCancelReason() : "an answer");
       call.cancel("seen", null);
     }
 
@@ -595,7 +595,7 @@ class AuthTest {
   @Test
   @Tag("slow")
   void usersReachAMemberWithASnapshot() throws Exception {
-    try (var cluster = LocalCluster.of(folder, 3)) {
+    try (var cluster = LocalCluster.of(directory, 3)) {
       cluster.withLimits(
           new NodeConfig.Limits(0, 1_572_864, 128, 1, true, 5, new Retention.Everything(), 0));
       cluster.nodes().forEach(LocalCluster.Node::found);

@@ -26,11 +26,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ClusterMembershipTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void lastMember_goesOnAlone_withEverything() throws Exception {
-    try (var cluster = LocalCluster.started(folder, 3)) {
+    try (var cluster = LocalCluster.started(directory, 3)) {
       var last = cluster.follower();
       for (int i = 0; i < 50; i++) {
         putUntilDone(cluster.leader(), "k" + i, "v" + i);
@@ -53,7 +53,7 @@ class ClusterMembershipTest {
   /// It would tell them that they were removed.
   @Test
   void memberWhoseClusterLives_doesNotLeaveIt() throws Exception {
-    try (var cluster = LocalCluster.started(folder, 3)) {
+    try (var cluster = LocalCluster.started(directory, 3)) {
       var one = cluster.follower();
       one.kill();
       one.start(new MemberConfig.BootstrapMode.Resume(true));
@@ -75,7 +75,7 @@ class ClusterMembershipTest {
 
   @Test
   void learnerJoinsBySnapshot_isPromoted_andRemoved() throws Exception {
-    try (var cluster = LocalCluster.started(folder, 1)) {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       var first = cluster.node(1);
       for (int i = 0; i < 100; i++) {
         put(first, "k" + i, "v" + i);
@@ -144,7 +144,7 @@ class ClusterMembershipTest {
   @Test
   void memberThatLagsBehind_followsALeaderItHasNotHeardOf() {
     try (var cluster =
-        LocalCluster.of(folder, 3)
+        LocalCluster.of(directory, 3)
             .withLimits(
                 new NodeConfig.Limits(
                     0, 1_572_864, 128, 1, false, 5_000, new Retention.Everything(), 0))) {
@@ -181,8 +181,8 @@ class ClusterMembershipTest {
   }
 
   @Test
-  void requestsThatContradictTheClusterAreRefused() {
-    try (var cluster = LocalCluster.started(folder, 1)) {
+  void requestsThatContradictTheClusterAreRejected() {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       var node = cluster.node(1);
       String tooLong = "http://" + "x".repeat(120_000) + ":1";
       for (String url : List.of("nonsense", "http://127.0.0.1:99999", tooLong)) {
@@ -249,7 +249,7 @@ class ClusterMembershipTest {
 
   @Test
   void leadershipIsMoved() {
-    try (var cluster = LocalCluster.startedWithSteadyLeader(folder, 3)) {
+    try (var cluster = LocalCluster.startedWithSteadyLeader(directory, 3)) {
       var leader = cluster.leader();
       var target = cluster.follower();
       assertThat(

@@ -32,11 +32,11 @@ final class ComparisonTest {
 
   private static final int KEYS = 20;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void oneAlteredRow_endsItsMember_andTheOthersGoOn() throws Exception {
-    try (var cluster = LocalCluster.started(folder, 3)) {
+    try (var cluster = LocalCluster.started(directory, 3)) {
       LocalCluster.Node wrong = resumeAltered(cluster);
       assertEnds(wrong);
 
@@ -63,7 +63,7 @@ final class ComparisonTest {
   @Test
   void timeOfComparisons_isKept() throws Exception {
     var often = new NodeConfig.Comparisons(false, false, Duration.ofMillis(300));
-    try (var cluster = LocalCluster.of(folder, 3).withComparisons(often)) {
+    try (var cluster = LocalCluster.of(directory, 3).withComparisons(often)) {
       cluster.nodes().forEach(LocalCluster.Node::found);
       assertEnds(resumeAltered(cluster));
     }
@@ -73,7 +73,7 @@ final class ComparisonTest {
   @Test
   void comparisonBeforeServing_letsNobodySeeWhatIsWrong() throws Exception {
     var first = new NodeConfig.Comparisons(true, false, Duration.ZERO);
-    try (var cluster = LocalCluster.of(folder, 3).withComparisons(first)) {
+    try (var cluster = LocalCluster.of(directory, 3).withComparisons(first)) {
       cluster.nodes().forEach(LocalCluster.Node::found);
       cluster.nodes().forEach(LocalCluster.Node::awaitOpen);
       LocalCluster.Node wrong = resumeAltered(cluster);
@@ -86,7 +86,7 @@ final class ComparisonTest {
   @Test
   void alteredOldRow_isFoundAfterACompaction_byAPartialComparison() throws Exception {
     var never = new NodeConfig.Comparisons(false, false, Duration.ZERO);
-    try (var cluster = LocalCluster.of(folder, 3).withComparisons(never)) {
+    try (var cluster = LocalCluster.of(directory, 3).withComparisons(never)) {
       cluster.nodes().forEach(LocalCluster.Node::found);
       cluster.nodes().forEach(LocalCluster.Node::awaitOpen);
       LocalCluster.Node comparing = cluster.nodes().getFirst();
@@ -120,7 +120,7 @@ final class ComparisonTest {
 
   private void resumeAltered(LocalCluster.Node wrong) throws IOException {
     wrong.stop();
-    alterRow(folder.resolve("m" + wrong.id));
+    alterRow(directory.resolve("m" + wrong.id));
     wrong.resume();
   }
 

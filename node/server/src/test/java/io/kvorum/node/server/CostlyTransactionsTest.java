@@ -24,12 +24,12 @@ final class CostlyTransactionsTest {
   private static final int OPERATIONS = 127;
   private static final String TOO_MUCH = "RESOURCE_EXHAUSTED " + ApiError.TOO_MUCH_WORK.text();
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   @Tag("slow")
-  void sameKeysAgainAndAgain_areRefused_beforeTheyEnterTheLog() {
-    try (var cluster = LocalCluster.started(folder, 1)) {
+  void sameKeysAgainAndAgain_areRejected_beforeTheyEnterTheLog() {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
       for (int i = 0; i < KEYS; i++) {
         Calls.put(node, "k" + i, "v".repeat(1 << 20));
@@ -77,7 +77,7 @@ final class CostlyTransactionsTest {
 
   @Test
   void fewLargeValues_areTooMuchForTheEventLoop_andArriveCompletely() {
-    try (var cluster = LocalCluster.started(folder, 1)) {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
       String value = "v".repeat(100_000);
       for (int i = 0; i < 10; i++) {

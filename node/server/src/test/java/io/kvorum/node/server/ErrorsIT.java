@@ -71,7 +71,7 @@ final class ErrorsIT {
   private static final Path TABLE = Path.of("src/test/resources/errors.txt");
   private static final String PROVOKED = "provoked";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /// What was called, and what it was answered: both as `CODE text`.
   private final Map<String, String> answers = new LinkedHashMap<>();
@@ -108,7 +108,7 @@ final class ErrorsIT {
 
   @Test
   void everyErrorThatCanBe_isProvoked() throws Exception {
-    try (var cluster = LocalCluster.started(Files.createDirectory(folder.resolve("alone")), 1)) {
+    try (var cluster = LocalCluster.started(Files.createDirectory(directory.resolve("alone")), 1)) {
       keys(cluster.node(1));
       leases(cluster.node(1));
       members(cluster.node(1));
@@ -117,7 +117,7 @@ final class ErrorsIT {
       users(cluster.node(1));
       membersWhoNeverStart(cluster.node(1));
     }
-    try (var cluster = LocalCluster.of(Files.createDirectory(folder.resolve("three")), 3)) {
+    try (var cluster = LocalCluster.of(Files.createDirectory(directory.resolve("three")), 3)) {
       cluster.withRequestTimeout(Duration.ofMillis(1_500));
       cluster.nodes().forEach(LocalCluster.Node::found);
       cluster.nodes().forEach(LocalCluster.Node::awaitOpen);
@@ -476,11 +476,11 @@ final class ErrorsIT {
 
   /// A member that has only the public key of tokens.
   private void verifiersOnly() throws Exception {
-    var certificates = new Certificates(folder);
+    var certificates = new Certificates(directory);
     certificates.openssl("ec", "-in", "ca.key", "-pubout", "-out", "ca.pub");
     var tokens =
         new TokenSpec.Jwt(certificates.file("ca.pub"), "", SignMethod.ES256, Duration.ofMinutes(5));
-    try (var cluster = LocalCluster.of(Files.createDirectory(folder.resolve("verifier")), 1)) {
+    try (var cluster = LocalCluster.of(Files.createDirectory(directory.resolve("verifier")), 1)) {
       cluster.withAuth(new AuthSettings(tokens, Duration.ofMinutes(5), 4, false));
       LocalCluster.Node node = cluster.node(1);
       node.found();

@@ -38,8 +38,8 @@ public final class FakeMemberMain {
   private static Member start(
       MemberConfig config, PeerPort port, ClientListeners listeners, MemberEvents events)
       throws IOException {
-    Files.writeString(config.folders().log().resolve("segment"), "x");
-    Files.writeString(config.folders().state().resolve("CURRENT"), "x");
+    Files.writeString(config.directories().log().resolve("segment"), "x");
+    Files.writeString(config.directories().state().resolve("CURRENT"), "x");
     events.opened();
     var member = new TrialMember(config, listeners);
     listeners.open(

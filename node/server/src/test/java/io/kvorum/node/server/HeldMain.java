@@ -21,7 +21,7 @@ public final class HeldMain {
 
   /// Ends as soon as RocksDB has called.
   ///
-  /// @param args the folder of the state
+  /// @param args the directory of the state
   public static void main(String[] args) throws RocksDBException, InterruptedException {
     RocksStore.prepare();
     var listener = new Held();

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LeaseTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static LeaseGrantResponse grant(LocalCluster.Node node, long ttl, long id) {
     return node.lease().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(ttl).setID(id).build());
@@ -65,7 +65,7 @@ class LeaseTest {
 
   @Test
   void leaseEndsWithItsKeys() throws Exception {
-    try (var cluster = LocalCluster.started(folder, 1)) {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       var node = cluster.node(1);
       assertThat(errorOf(() -> grant(node, 9_000_000_001L, 1)))
           .isEqualTo("OUT_OF_RANGE etcdserver: too large lease TTL");
@@ -87,7 +87,7 @@ class LeaseTest {
 
   @Test
   void everyMemberRenews_andALeaderChangeEndsNoLease() throws Exception {
-    try (var cluster = LocalCluster.started(folder, 3)) {
+    try (var cluster = LocalCluster.started(directory, 3)) {
       var leader = cluster.leader();
       var follower = cluster.follower();
       grant(follower, 60, 7);

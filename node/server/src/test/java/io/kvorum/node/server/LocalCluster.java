@@ -69,7 +69,7 @@ public final class LocalCluster implements AutoCloseable {
   static final Metadata.Key<String> CERTIFIED_USER =
       Metadata.Key.of("certified-user", Metadata.ASCII_STRING_MARSHALLER);
 
-  private final Path folder;
+  private final Path directory;
   private final List<Node> nodes = new ArrayList<>();
   private NodeConfig.Limits limits =
       new NodeConfig.Limits(0, 1_572_864, 128, 1, true, 5_000, new Retention.Everything(), 0);
@@ -83,26 +83,26 @@ public final class LocalCluster implements AutoCloseable {
   private AuthSettings auth =
       new AuthSettings(new TokenSpec.Simple(), Duration.ofMinutes(5), 4, false);
 
-  private LocalCluster(Path folder) {
-    this.folder = folder;
+  private LocalCluster(Path directory) {
+    this.directory = directory;
   }
 
   /// Members that know each other and have not started.
-  public static LocalCluster of(Path folder, int size) {
-    var cluster = new LocalCluster(folder);
+  public static LocalCluster of(Path directory, int size) {
+    var cluster = new LocalCluster(directory);
     for (int i = 1; i <= size; i++) {
       cluster.nodes.add(cluster.new Node(i, "m" + i));
     }
     return cluster;
   }
 
-  public static LocalCluster started(Path folder, int size) {
-    return of(folder, size).start();
+  public static LocalCluster started(Path directory, int size) {
+    return of(directory, size).start();
   }
 
   /// For a test that a change of the leader would fail. Each election takes seconds.
-  static LocalCluster startedWithSteadyLeader(Path folder, int size) {
-    LocalCluster cluster = of(folder, size);
+  static LocalCluster startedWithSteadyLeader(Path directory, int size) {
+    LocalCluster cluster = of(directory, size);
     cluster.electionTicks = 100;
     return cluster.start();
   }
@@ -243,7 +243,7 @@ public final class LocalCluster implements AutoCloseable {
 
     /// Files of its log, the oldest first.
     public List<String> logSegments() throws IOException {
-      try (Stream<Path> files = Files.list(folder.resolve(name).resolve("log"))) {
+      try (Stream<Path> files = Files.list(directory.resolve(name).resolve("log"))) {
         return files
             .map(file -> file.getFileName().toString())
             .filter(file -> file.endsWith(".log"))
@@ -253,16 +253,16 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     private MemberConfig config(BootstrapMode bootstrapMode) throws IOException {
-      Path home = folder.resolve(name);
-      var folders =
-          new MemberConfig.Folders(
+      Path home = directory.resolve(name);
+      var directories =
+          new MemberConfig.Directories(
               Files.createDirectories(home.resolve("log")),
               Files.createDirectories(home.resolve("state")),
               Files.createDirectories(home.resolve("received")));
       return new MemberConfig(
           new MemberConfig.Identity(CLUSTER_ID, id, name),
           bootstrapMode,
-          folders,
+          directories,
           new MemberConfig.Peers(
               List.of(new InetSocketAddress(address, PEER_PORT)),
               false,
@@ -391,7 +391,7 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     @Override
-    public void drain(long refuseMillis) {}
+    public void drain(long rejectMillis) {}
 
     @Override
     public boolean isDrained(boolean butOne) {

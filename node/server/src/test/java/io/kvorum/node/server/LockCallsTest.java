@@ -92,7 +92,7 @@ final class LockCallsTest {
     }
   }
 
-  /// A sick member's write may reach the log after those that its client has made elsewhere.
+  /// A degraded member's write may reach the log after those that its client has made elsewhere.
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Tag("nightly")
@@ -124,8 +124,8 @@ final class LockCallsTest {
   }
 
   @Test
-  void candidateWhoseKeyWasDeleted_doesNotWin(@TempDir Path folder) {
-    try (var cluster = LocalCluster.started(folder, 1)) {
+  void candidateWhoseKeyWasDeleted_doesNotWin(@TempDir Path directory) {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
       var _ = node.lease().leaseGrant(LeaseGrantRequest.newBuilder().setID(2).setTTL(600).build());
       Calls.put(node, "e/1", "leader");

@@ -45,10 +45,10 @@ final class MaintenanceTest {
   private static final long QUOTA_BYTES = 200_000;
   private static final String VALUE = "x".repeat(10_000);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private LocalCluster cluster(long quotaBytes, Retention retention) {
-    LocalCluster cluster = LocalCluster.of(folder, 1).withLimits(limits(quotaBytes, retention));
+    LocalCluster cluster = LocalCluster.of(directory, 1).withLimits(limits(quotaBytes, retention));
     cluster.node(1).found();
     cluster.node(1).awaitOpen();
     return cluster;
@@ -112,7 +112,7 @@ final class MaintenanceTest {
   }
 
   @Test
-  void pressure_servesOverwritesOfManyQuotas_andRefusesOnlyWhatCannotFit() {
+  void pressure_servesOverwritesOfManyQuotas_andRejectsOnlyWhatCannotFit() {
     try (var cluster = cluster(QUOTA_BYTES, new Retention.Pressure(Duration.ofMillis(300)))) {
       LocalCluster.Node node = cluster.node(1);
       for (int i = 0; i < 3 * QUOTA_BYTES / VALUE.length(); i++) {
@@ -193,7 +193,7 @@ final class MaintenanceTest {
                           Metadata.Key.of(
                               "kvorum-" + name + "-bytes", Metadata.ASCII_STRING_MARSHALLER)));
       assertThat(bytes.apply("live")).isBetween(10_000L, 15_000L);
-      assertThat(bytes.apply("disk-total")).isEqualTo(folder.toFile().getTotalSpace());
+      assertThat(bytes.apply("disk-total")).isEqualTo(directory.toFile().getTotalSpace());
       assertThat(bytes.apply("disk-free")).isStrictlyBetween(0L, bytes.apply("disk-total"));
     }
   }

@@ -30,7 +30,7 @@ import io.kvorum.node.server.cluster.peer.Forger;
 import io.kvorum.node.server.member.MemberBackend;
 import io.kvorum.node.server.pipeline.PendingCall;
 import io.kvorum.node.storage.log.DiskLog;
-import io.kvorum.node.storage.log.SegmentFolder;
+import io.kvorum.node.storage.log.SegmentDirectory;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Seeds;
 import java.io.ByteArrayOutputStream;
@@ -77,14 +77,14 @@ final class MemberAnyLogTest {
                   new AuthCommand.Enable()))
           .toList();
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
-  void commandsThatCannotBeRead_areRefusedByTheLeader_whichGoesOn() throws Exception {
+  void commandsThatCannotBeRead_areRejectedByTheLeader_whichGoesOn() throws Exception {
     var grpc = Logger.getLogger("io.grpc");
     var failures = new Failures();
     grpc.addHandler(failures);
-    try (var cluster = LocalCluster.started(folder, 3)) {
+    try (var cluster = LocalCluster.started(directory, 3)) {
       LocalCluster.Node leader = cluster.leader();
       long other = leader.id % 3 + 1;
       var commands = new AnyCommands(new SplittableRandom(1));
@@ -122,10 +122,10 @@ final class MemberAnyLogTest {
     public void close() {}
   }
 
-  /// The API refuses such an addition, but a peer may forward one.
+  /// The API rejects such an addition, but a peer may forward one.
   @Test
   void memberThatNobodyCanDial_isRemovedAgain_alsoAfterARestart() throws Exception {
-    try (var cluster = LocalCluster.startedWithSteadyLeader(folder, 3)) {
+    try (var cluster = LocalCluster.startedWithSteadyLeader(directory, 3)) {
       LocalCluster.Node leader = cluster.leader();
       byte[] addition = addition("http://127.0.0.1:99999");
       long term = leader.maintenance().status(StatusRequest.getDefaultInstance()).getRaftTerm();
@@ -164,7 +164,7 @@ final class MemberAnyLogTest {
     Seeds.forEachSeed(
         1,
         (seed, random) -> {
-          Path home = folder.resolve("seed" + seed);
+          Path home = directory.resolve("seed" + seed);
           try (var cluster = LocalCluster.started(home, 3)) {
             LocalCluster.Node leader = cluster.leader();
             List<LocalCluster.Node> others =
@@ -199,7 +199,7 @@ final class MemberAnyLogTest {
     var identity = new LogIdentity(LocalCluster.CLUSTER_ID, node.id);
     try (DiskLog keeper =
         DiskLog.open(
-            new SegmentFolder(home.resolve("m" + node.id + "/log")),
+            new SegmentDirectory(home.resolve("m" + node.id + "/log")),
             LogOptions.DEFAULT,
             identity)) {
       Log log = keeper.log();

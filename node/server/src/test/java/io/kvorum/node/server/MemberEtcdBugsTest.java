@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Bugs and weaknesses of etcd's members, each shown not to be here.
 final class MemberEtcdBugsTest {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static Member addLearner(LocalCluster.Node through, String peerUrl) {
     return through
@@ -37,7 +37,7 @@ final class MemberEtcdBugsTest {
   /// A new address made a voter of a learner.
   @Test
   void memberUpdate_leavesALearnerALearner() {
-    try (var cluster = LocalCluster.started(folder, 1)) {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
       Member learner = addLearner(node, "http://127.0.0.9:2380");
       var _ =
@@ -62,7 +62,7 @@ final class MemberEtcdBugsTest {
   /// there is one, which a restart reads.
   @Test
   void issue19557_promotion_outlivesRestarts() {
-    try (var cluster = LocalCluster.started(folder, 1)) {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node first = cluster.node(1);
       Member added = addLearner(first, cluster.spare(0).peerUrl());
       LocalCluster.Node second = cluster.respare(added.getID());

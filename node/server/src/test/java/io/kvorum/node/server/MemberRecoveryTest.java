@@ -10,7 +10,7 @@ import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.KvStore;
-import io.kvorum.node.server.cluster.raftsnapshot.StateFolder;
+import io.kvorum.node.server.cluster.raftsnapshot.StateDirectory;
 import io.kvorum.node.server.cluster.raftsnapshot.StateHolder;
 import io.kvorum.node.storage.rocksdb.RocksStore;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
@@ -28,23 +28,23 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// What a member says to log and state that do not fit together or are too new for it.
 class MemberRecoveryTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void logThatLacksWhatTheStateHolds_stopsTheMember_unlessASnapshotWasJustInstalled()
       throws Exception {
-    try (var cluster = LocalCluster.of(folder, 1)) {
+    try (var cluster = LocalCluster.of(directory, 1)) {
       var node = cluster.node(1);
       node.found();
       putWhenOpen(node, "a");
       node.stop();
-      Path log = folder.resolve("m1/log");
-      Path earlier = folder.resolve("earlier");
+      Path log = directory.resolve("m1/log");
+      Path earlier = directory.resolve("earlier");
       copy(log, earlier);
       node.resume();
       putWhenOpen(node, "b");
       node.stop();
-      StateFolder.delete(log);
+      StateDirectory.delete(log);
       copy(earlier, log);
       assertStops(node, ExitCode.DAMAGED_LOG, "lacks", "remove this member from the cluster");
 
@@ -64,7 +64,7 @@ class MemberRecoveryTest {
 
   @Test
   void dataOfANewerProgram_endsInItsOwnCode() throws Exception {
-    try (var cluster = LocalCluster.of(folder, 1)) {
+    try (var cluster = LocalCluster.of(directory, 1)) {
       var node = cluster.node(1);
       node.found();
       putWhenOpen(node, "a");
@@ -80,7 +80,7 @@ class MemberRecoveryTest {
 
   @Test
   void logOfANewerProgram_endsInItsOwnCode() throws Exception {
-    try (var cluster = LocalCluster.of(folder, 1)) {
+    try (var cluster = LocalCluster.of(directory, 1)) {
       var node = cluster.node(1);
       node.found();
       putWhenOpen(node, "a");
@@ -106,13 +106,13 @@ class MemberRecoveryTest {
   }
 
   private Path generation() throws IOException {
-    try (Stream<Path> generations = Files.list(folder.resolve("m1/state"))) {
+    try (Stream<Path> generations = Files.list(directory.resolve("m1/state"))) {
       return generations.sorted().toList().getLast();
     }
   }
 
   private String statePosition() {
-    var home = new StateHolder(folder.resolve("m1/state"), StoreSettings.DEFAULT, _ -> {});
+    var home = new StateHolder(directory.resolve("m1/state"), StoreSettings.DEFAULT, _ -> {});
     try {
       return home.current().kv().appliedTerm() + " " + home.current().kv().appliedIndex();
     } finally {
@@ -135,7 +135,7 @@ class MemberRecoveryTest {
   /// The newest segment's header: a block with the version at 8 and a checksum at its end.
   private void raiseLogFormat() throws IOException {
     List<Path> segments;
-    try (Stream<Path> files = Files.list(folder.resolve("m1/log"))) {
+    try (Stream<Path> files = Files.list(directory.resolve("m1/log"))) {
       segments = files.filter(file -> file.toString().endsWith(".log")).sorted().toList();
     }
     assertThat(segments).isNotEmpty();

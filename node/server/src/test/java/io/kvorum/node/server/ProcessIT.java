@@ -35,7 +35,7 @@ final class ProcessIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void version_isPrinted() {
@@ -83,7 +83,7 @@ final class ProcessIT {
   @ValueSource(strings = {"", "@"})
   void member_saysWhenItServes(String prefix) throws IOException {
     String address = Loopback.next(2379, 2380);
-    String place = folder.resolve("notify").toString();
+    String place = directory.resolve("notify").toString();
     Epoll.ensureAvailability();
     var systemd = Socket.newSocketDomainDgram();
     systemd.bind(new DomainSocketAddress(prefix.isEmpty() ? place : "\0" + place));
@@ -148,7 +148,7 @@ final class ProcessIT {
     Program.Launch searching =
         node(
             "--name=trial",
-            "--data-dir=" + folder.resolve("data"),
+            "--data-dir=" + directory.resolve("data"),
             "--listen-client-urls=http://" + address + ":2379",
             "--advertise-client-urls=http://" + address + ":2379",
             "--listen-peer-urls=http://" + address + ":2380",
@@ -177,7 +177,7 @@ final class ProcessIT {
   /// Here it is a library that is missing.
   @Test
   void libraryThatIsMissingBeforeTheFlagsAreRead_isNamed() throws IOException {
-    Path file = Files.writeString(folder.resolve("config.yaml"), "name: trial");
+    Path file = Files.writeString(directory.resolve("config.yaml"), "name: trial");
     String classes =
         Stream.of(System.getProperty("java.class.path").split(":"))
             .filter(path -> !path.contains("snakeyaml"))
@@ -215,7 +215,7 @@ final class ProcessIT {
     String address = Loopback.next(2379, 2380);
     try (Program node = startWithFullLog(trial(address), address)) {
       ask(address, "Input/output error");
-      try (Program reader = Program.command("cat", folder.resolve("pipe").toString()).start()) {
+      try (Program reader = Program.command("cat", directory.resolve("pipe").toString()).start()) {
         assertThat(node.awaitExit(BOUND)).isEqualTo(74);
         assertThat(reader.awaitExit(BOUND)).isZero();
         assertThat(reader.output().lines().toList().getLast()).contains("Input/output error");
@@ -238,7 +238,7 @@ final class ProcessIT {
 
   /// Standard error becomes a full pipe that nobody reads.
   private Program startWithFullLog(Program.Launch launch, String address) {
-    String pipe = folder.resolve("pipe").toString();
+    String pipe = directory.resolve("pipe").toString();
     assertThat(Program.command("mkfifo", pipe).run(BOUND).exitCode()).isZero();
     Program node =
         Program.command("sh", "-c", "exec 2<>\"$0\"; exec \"$@\"", pipe)
@@ -254,7 +254,7 @@ final class ProcessIT {
   @Test
   void dataDirectoryThatOthersMayEnter_bringsAWarning() throws IOException {
     String address = Loopback.next(2379, 2380);
-    Path data = Files.createDirectory(folder.resolve("data"));
+    Path data = Files.createDirectory(directory.resolve("data"));
     Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwxrwxrwx"));
     try (Program node = trial(address).start()) {
       awaitServing(node, address);
@@ -282,7 +282,7 @@ final class ProcessIT {
   @Test
   void threadOfRocksDbInsideTheJvm_holdsNoEndUp() {
     Program.Result result =
-        java(List.of(), HeldMain.class, List.of(folder.resolve("state").toString())).run(BOUND);
+        java(List.of(), HeldMain.class, List.of(directory.resolve("state").toString())).run(BOUND);
     assertThat(result.exitCode()).as(result.errors()).isEqualTo(HeldMain.EXIT_CODE);
   }
 
@@ -344,11 +344,11 @@ final class ProcessIT {
     String address = Loopback.next(2379, 2380);
     try (Program node = member(address).start()) {
       awaitServing(node, address);
-      Program.Result sameFolder = member(address).run(BOUND);
-      assertThat(sameFolder.exitCode()).isEqualTo(1);
-      assertThat(sameFolder.errors()).contains("is in use by process " + node.pid());
+      Program.Result sameDirectory = member(address).run(BOUND);
+      assertThat(sameDirectory.exitCode()).isEqualTo(1);
+      assertThat(sameDirectory.errors()).contains("is in use by process " + node.pid());
       Program.Result samePort =
-          member(address).with("--data-dir=" + folder.resolve("other")).run(BOUND);
+          member(address).with("--data-dir=" + directory.resolve("other")).run(BOUND);
       assertThat(samePort.exitCode()).isEqualTo(71);
       assertThat(samePort.errors())
           .contains("cannot listen on http://" + address + ":2379: Address already in use");
@@ -363,8 +363,8 @@ final class ProcessIT {
   @Test
   void peersWhoseNameAppearsOrMovesLater_areFound() throws IOException {
     String address = Loopback.next(2379, 2380);
-    Path hosts = folder.resolve("hosts");
-    Path security = folder.resolve("security");
+    Path hosts = directory.resolve("hosts");
+    Path security = directory.resolve("security");
     Files.writeString(
         security, "networkaddress.cache.ttl=-1\nnetworkaddress.cache.negative.ttl=-1\n");
     List<String> options =
@@ -415,7 +415,7 @@ final class ProcessIT {
   private List<String> flags(String address) {
     return List.of(
         "--name=trial",
-        "--data-dir=" + folder.resolve("data"),
+        "--data-dir=" + directory.resolve("data"),
         "--listen-client-urls=http://" + address + ":2379",
         "--advertise-client-urls=http://" + address + ":2379",
         "--listen-peer-urls=http://" + address + ":2380",

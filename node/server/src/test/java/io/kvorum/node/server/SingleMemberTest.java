@@ -9,11 +9,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class SingleMemberTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void putIsReadBack_alsoAfterARestart() {
-    try (var cluster = LocalCluster.started(folder, 1)) {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       var node = cluster.node(1);
       assertThat(put(node, "a", "1").getHeader().getRevision()).isEqualTo(2);
       assertThat(get(node, "a")).isEqualTo("1");

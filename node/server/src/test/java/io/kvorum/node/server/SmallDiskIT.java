@@ -34,12 +34,12 @@ final class SmallDiskIT {
   private static final String NO_SPACE = "RESOURCE_EXHAUSTED " + ApiError.NO_SPACE.text();
 
   private final SplittableRandom random = new SplittableRandom(1);
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @BeforeEach
   void mount() {
     Program.Result mounted =
-        Program.command("mount", "-t", "tmpfs", "-o", "size=300m", "tmpfs", folder.toString())
+        Program.command("mount", "-t", "tmpfs", "-o", "size=300m", "tmpfs", directory.toString())
             .run(LocalCluster.BOUND);
     if (mounted.exitCode() != 0) {
       Program.skipTest("mounting a file system needs root");
@@ -48,12 +48,12 @@ final class SmallDiskIT {
 
   @AfterEach
   void unmount() {
-    Program.command("umount", "--lazy", folder.toString()).run(LocalCluster.BOUND);
+    Program.command("umount", "--lazy", directory.toString()).run(LocalCluster.BOUND);
   }
 
   @Test
   void fullStore_canBeEmptiedAtOnce_andServesAgain() {
-    try (var cluster = LocalCluster.started(folder, 1)) {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
       int keys = 0;
       while (write(node, keys).equals("OK")) {
@@ -72,7 +72,7 @@ final class SmallDiskIT {
 
   @Test
   void diskThatAStrangerFills_stillServesAStartReadsAndDeletions() throws IOException {
-    try (var cluster = LocalCluster.started(folder, 1)) {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
       for (int key = 0; key < 40; key++) {
         assertThat(write(node, key)).isEqualTo("OK");
@@ -81,7 +81,7 @@ final class SmallDiskIT {
       Await.until(
           "the reserve is made",
           LocalCluster.BOUND,
-          () -> folder.resolve("m1/RESERVE").toFile().length() > 30 << 20);
+          () -> directory.resolve("m1/RESERVE").toFile().length() > 30 << 20);
       fillDisk();
       awaitAlarms(node, 1);
 
@@ -100,7 +100,7 @@ final class SmallDiskIT {
       node.awaitOpen();
       assertThat(range(node, "k39").getKvsCount()).isOne();
 
-      Files.delete(folder.resolve("stranger"));
+      Files.delete(directory.resolve("stranger"));
       awaitAlarms(node, 0);
       put(node, "k", "v");
     }
@@ -110,7 +110,7 @@ final class SmallDiskIT {
   void pressure_servesOverwritesOfTwiceTheDisk() {
     var retention = new Retention.Pressure(Duration.ofSeconds(2));
     try (var cluster =
-        LocalCluster.of(folder, 1)
+        LocalCluster.of(directory, 1)
             .withLimits(new NodeConfig.Limits(0, 1_572_864, 128, 1, true, 5_000, retention, 0))) {
       LocalCluster.Node node = cluster.node(1);
       node.found();
@@ -163,9 +163,9 @@ final class SmallDiskIT {
     Program.command(
             "dd",
             "if=/dev/zero",
-            "of=" + folder.resolve("stranger"),
+            "of=" + directory.resolve("stranger"),
             "bs=4K",
-            "count=" + folder.toFile().getUsableSpace() / 4096,
+            "count=" + directory.toFile().getUsableSpace() / 4096,
             "oflag=append",
             "conv=notrunc")
         .run(LocalCluster.BOUND);

@@ -24,11 +24,11 @@ class SnapshotTest {
   /// Too few for a member that was away to catch up from the log.
   private static final int CATCH_UP_ENTRIES = 5;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void memberBehindTheLogIsSentTheState_andItsWatchersMissNothing() throws Exception {
-    try (var cluster = LocalCluster.of(folder, 3)) {
+    try (var cluster = LocalCluster.of(directory, 3)) {
       cluster.withLimits(
           new NodeConfig.Limits(
               0, 1_572_864, 128, 1, true, CATCH_UP_ENTRIES, new Retention.Everything(), 0));

@@ -68,7 +68,7 @@ final class TenancyTest {
   private static final long QUOTA = 20_000;
   private static final long LEASE = 7;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   private static void setUp(LocalCluster.Node node) {
     AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(node.channel());
@@ -133,7 +133,7 @@ final class TenancyTest {
   void rewrites_arePacedByWhatTheyStore_andTheNeighbourDoesNotWait() {
     var retention = new Retention.Pressure(Duration.ofMinutes(10));
     var limits = new NodeConfig.Limits(8 << 20, 1_572_864, 128, 1, true, 5_000, retention, 0);
-    try (var cluster = LocalCluster.of(folder, 1).withLimits(limits)) {
+    try (var cluster = LocalCluster.of(directory, 1).withLimits(limits)) {
       LocalCluster.Node node = cluster.node(1);
       node.found();
       node.awaitOpen();
@@ -166,7 +166,7 @@ final class TenancyTest {
   void waitingRewrites_endAtTheQuota() {
     var retention = new Retention.Everything();
     var limits = new NodeConfig.Limits(8 << 20, 1_572_864, 128, 1, true, 5_000, retention, 0);
-    try (var cluster = LocalCluster.of(folder, 1).withLimits(limits)) {
+    try (var cluster = LocalCluster.of(directory, 1).withLimits(limits)) {
       LocalCluster.Node node = cluster.node(1);
       node.found();
       node.awaitOpen();
@@ -190,7 +190,7 @@ final class TenancyTest {
   @Test
   void hostileTenant_triesEveryMethod() {
     var table = new StringBuilder();
-    try (var cluster = LocalCluster.started(folder, 1)) {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
       setUp(node);
       Channel victim = as(node, "b");
@@ -289,8 +289,8 @@ final class TenancyTest {
   }
 
   @Test
-  void fullTenant_isRefused_untilItDeletes_andItsNeighbourWritesOn() {
-    try (var cluster = LocalCluster.started(folder, 1)) {
+  void fullTenant_isRejected_untilItDeletes_andItsNeighbourWritesOn() {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
       setUp(node);
       Channel full = as(node, "a");
@@ -315,7 +315,7 @@ final class TenancyTest {
         2,
         (seed, random) -> {
           try (var cluster =
-              LocalCluster.started(Files.createDirectory(folder.resolve("seed" + seed)), 1)) {
+              LocalCluster.started(Files.createDirectory(directory.resolve("seed" + seed)), 1)) {
             LocalCluster.Node node = cluster.node(1);
             setUp(node);
             Channel root = as(node, "root");
@@ -382,7 +382,7 @@ final class TenancyTest {
 
   @Test
   void changesOfOtherAccounts_failNoRequest() throws Exception {
-    try (var cluster = LocalCluster.started(folder, 1);
+    try (var cluster = LocalCluster.started(directory, 1);
         var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       LocalCluster.Node node = cluster.node(1);
       setUp(node);

@@ -9,11 +9,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ThreeMembersTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void leaderDies_everyAcknowledgedWriteIsReadOnAll() {
-    try (var cluster = LocalCluster.started(folder, 3)) {
+    try (var cluster = LocalCluster.started(directory, 3)) {
       for (int i = 0; i < 30; i++) {
         putUntilDone(cluster.node(1 + i % 3), "k" + i, "v" + i);
       }

@@ -40,13 +40,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class WatchTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private LocalCluster cluster;
   private LocalCluster.Node node;
 
   @BeforeEach
   void start() {
-    cluster = LocalCluster.started(folder, 1);
+    cluster = LocalCluster.started(directory, 1);
     node = cluster.node(1);
   }
 
@@ -311,19 +311,19 @@ class WatchTest {
   }
 
   @Test
-  void wrongRequestsAreRefusedInTheStream() throws Exception {
+  void wrongRequestsAreRejectedInTheStream() throws Exception {
     var stream = new Stream();
     stream.create(key("b").setRangeEnd(bytes("a")));
-    assertRefused(stream.next(), "mvcc: watcher range is empty");
+    assertRejected(stream.next(), "mvcc: watcher range is empty");
     stream.create(key("b").setStartRevision(-1));
-    assertRefused(stream.next(), "etcdserver: mvcc: required revision has been compacted");
+    assertRejected(stream.next(), "etcdserver: mvcc: required revision has been compacted");
     stream.create(key("b").setWatchId(7));
     assertThat(stream.next().getWatchId()).isEqualTo(7);
     stream.create(key("b").setWatchId(7));
-    assertRefused(stream.next(), "mvcc: duplicate watch ID provided on the WatchStream");
+    assertRejected(stream.next(), "mvcc: duplicate watch ID provided on the WatchStream");
   }
 
-  private static void assertRefused(WatchResponse response, String reason) {
+  private static void assertRejected(WatchResponse response, String reason) {
     assertThat(response.getCreated()).isTrue();
     assertThat(response.getCanceled()).isTrue();
     assertThat(response.getWatchId()).isEqualTo(-1);

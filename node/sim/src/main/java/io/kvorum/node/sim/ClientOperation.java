@@ -27,7 +27,7 @@ final class ClientOperation {
     record Seen(long value) implements Result {}
 
     /// Definitely nothing was written.
-    record Refused() implements Result {}
+    record Rejected() implements Result {}
 
     /// It may take effect at any time after its invocation, or never.
     record Unknown() implements Result {}

@@ -11,9 +11,10 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
 
-/// A run with one lasting [GrayFault]. It checks that clients leave a sick member in time, and that
-/// no other member takes a step. Then the clients fall silent. The member must stay on the ladder
-/// until the fault ends, and leave it afterwards. Only one that cannot read may count as stuck.
+/// A run with one lasting [GrayFault]. It checks that clients leave a degraded member in time, and
+/// that no other member takes a step. Then the clients fall silent. The member must stay on the
+/// ladder until the fault ends, and leave it afterwards. Only one that cannot read may count as
+/// stuck.
 final class GrayFailure {
   private static final int SECOND = 10 * Simulation.TICK;
   private static final int START_SECONDS = 8;
@@ -191,12 +192,12 @@ final class GrayFailure {
         "a member that is slow, idle or no worse than its peers keeps renewing",
         fault);
     if (process.machine != victim || fault.rule == Rule.NO_STEP) {
-      Invariant.check(step == Step.HEALTHY, "only a sick minority takes a step", process.verdict());
+      Invariant.check(step == Step.HEALTHY, "only a degraded minority takes a step", process.verdict());
       return;
     }
     boolean steady = lasts ? step.isAtLeast(reached) : step == reached || step == Step.HEALTHY;
     Invariant.check(steady, "nothing flaps", fault);
-    Invariant.check(step != Step.DRAIN || !process.isLeader(), "no sick member leads", fault);
+    Invariant.check(step != Step.DRAIN || !process.isLeader(), "no degraded member leads", fault);
     reached = step;
   }
 

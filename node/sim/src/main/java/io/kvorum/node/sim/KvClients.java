@@ -162,13 +162,13 @@ final class KvClients {
               new ClientOperation.Result.Seen(
                   read(call.process.state().view(), call.operation.key)));
       case Answer.TooManyRequests _, Answer.NeverProposed _, Answer.NotLeader _ ->
-          end(call.operation, new ClientOperation.Result.Refused());
+          end(call.operation, new ClientOperation.Result.Rejected());
       case Answer.TimedOut _, Answer.Stopped _ -> unknown(call);
       case Answer.MembersChanged _,
           Answer.LeadershipMoved _,
           Answer.BadTransferee _,
           Answer.TransferTimedOut _,
-          Answer.MembershipRefused _ ->
+          Answer.MembershipRejected _ ->
           throw new Invariant.Violation("an answer to another question: " + answer);
     }
   }
@@ -219,7 +219,7 @@ final class KvClients {
         ended++;
         lastSeen[operation.key] = value;
       }
-      case ClientOperation.Result.Refused _, ClientOperation.Result.Unknown _ -> {}
+      case ClientOperation.Result.Rejected _, ClientOperation.Result.Unknown _ -> {}
     }
   }
 

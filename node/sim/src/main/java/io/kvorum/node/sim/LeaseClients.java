@@ -52,7 +52,7 @@ final class LeaseClients {
     final long id;
     final int seconds;
     boolean acknowledged;
-    boolean refused;
+    boolean rejected;
     boolean applied;
     boolean ended;
 
@@ -174,7 +174,7 @@ final class LeaseClients {
   void answered(Grant grant, Answer answer) {
     Held lease = lease(grant.lease);
     lease.acknowledged = answer instanceof Answer.Applied(Outcome.LeaseGranted _);
-    lease.refused = !lease.acknowledged;
+    lease.rejected = !lease.acknowledged;
   }
 
   void answered(Confirmation confirmation, Answer answer) {
@@ -271,6 +271,6 @@ final class LeaseClients {
   }
 
   boolean isWaitedFor(int number) {
-    return held.containsKey(FIRST_ID + number) && !lease(FIRST_ID + number).refused;
+    return held.containsKey(FIRST_ID + number) && !lease(FIRST_ID + number).rejected;
   }
 }

@@ -103,7 +103,7 @@ final class LinearizabilityChecker {
     return new LinearizabilityChecker(relevant(operations)).search();
   }
 
-  /// Drops refused operations, unanswered reads, and writes with an unknown outcome whose value
+  /// Drops rejected operations, unanswered reads, and writes with an unknown outcome whose value
   /// nobody saw. If a valid order includes such a write, there is also one without it.
   private static List<ClientOperation> relevant(List<ClientOperation> operations) {
     var seen = new HashSet<Long>();
@@ -121,7 +121,7 @@ final class LinearizabilityChecker {
   private static boolean isRelevant(ClientOperation operation, Set<Long> seen) {
     return switch (operation.result()) {
       case ClientOperation.Result.Done _, ClientOperation.Result.Seen _ -> true;
-      case ClientOperation.Result.Refused _ -> false;
+      case ClientOperation.Result.Rejected _ -> false;
       case ClientOperation.Result.Unknown _ ->
           switch (operation.request) {
             case ClientOperation.Request.Get _ -> false;
@@ -202,7 +202,7 @@ final class LinearizabilityChecker {
     boolean swaps =
         switch (result) {
           case ClientOperation.Result.Done _, ClientOperation.Result.Unknown _ -> true;
-          case ClientOperation.Result.Seen _, ClientOperation.Result.Refused _ -> false;
+          case ClientOperation.Result.Seen _, ClientOperation.Result.Rejected _ -> false;
         };
     if (swaps) {
       return value == expected ? OptionalLong.of(written) : OptionalLong.empty();

@@ -156,7 +156,7 @@ final class LivenessChecker {
         && currentMembers().stream().noneMatch(process -> hasQuorum(process.status().membership()));
   }
 
-  /// Retries a refused write, because the leader may be about to be deposed.
+  /// Retries a rejected write, because the leader may be about to be deposed.
   private boolean writes() {
     ClientOperation now = underWay;
     if (now != null && now.result() instanceof ClientOperation.Result.Done) {

@@ -69,7 +69,7 @@ final class FlagCompatibilityIT {
           "listen-client-urls", "http://127.0.0.1:0",
           "advertise-client-urls", "http://localhost:7");
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   private record Input(List<String> arguments, Map<String, String> environment) {}
 
@@ -101,7 +101,7 @@ final class FlagCompatibilityIT {
   }
 
   private List<String> differences(Variant variant) throws IOException {
-    Path home = Files.createTempDirectory(folder, "");
+    Path home = Files.createTempDirectory(directory, "");
     try {
       return differences(variant, home);
     } finally {
@@ -127,8 +127,8 @@ final class FlagCompatibilityIT {
           .filter(effect -> !effect.getValue().equals(comparable(logged.get(effect.getKey()))))
           .map(effect -> variant + ": " + effect + ", but etcd has " + logged.get(effect.getKey()))
           .toList();
-    } catch (StartFailure refusal) {
-      String line = variant + ": " + refusal.getMessage();
+    } catch (StartFailure rejection) {
+      String line = variant + ": " + rejection.getMessage();
       return INTENDED.matcher(line).find() ? List.of() : List.of(line);
     }
   }

@@ -124,7 +124,7 @@ final class Conditions {
             && cluster.ownVoters() == settings.replicas()
             && cluster.clusterRecord().operation() == null;
     return Optional.ofNullable(stall)
-        .or(stalls::writesRefused)
+        .or(stalls::writesRejected)
         .or(cluster::alarm)
         .or(() -> settled ? pendingRollout() : progressing())
         .or(() ->
@@ -257,11 +257,11 @@ final class Conditions {
               Reason.STANDBY,
               "the standby rejects all clients until its cut-over: it was started with spec.auth, and its source has no authentication"));
     } else {
-      Optional<Finding> refusal = stalls.writesRefused();
+      Optional<Finding> rejection = stalls.writesRejected();
       list.add(
           ConditionType.AVAILABLE,
-          refusal.isEmpty(),
-          refusal.orElse(
+          rejection.isEmpty(),
+          rejection.orElse(
               cluster.situation().importStage() == DataOrigin.ImportStage.STANDBY
                   ? new Finding(
                       Reason.STANDBY,

@@ -76,7 +76,7 @@ final class MemberProblems {
   /// Uses the observed state, because StoreMembers are not updated without a quorum or while the
   /// cluster is paused.
   private Optional<Finding> problemOfVoter(ObservedMember member) {
-    if (member.isSick()
+    if (member.isDegraded()
         || isCutOff(member)
         || (member.seesLeader() && cluster.situation().isCrashLooping(member))) {
       return Optional.of(finding(member));

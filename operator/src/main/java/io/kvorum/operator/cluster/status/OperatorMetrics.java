@@ -39,8 +39,8 @@ public final class OperatorMetrics implements Metrics {
 
   private static final double[] RECONCILE_SECONDS = {0.01, 0.025, 0.05, 0.1, 0.25, 1, 2.5, 10};
 
-  private static final List<Class<? extends StepOutcome>> REFUSALS =
-      List.of(StepOutcome.Refused.class, StepOutcome.Conflict.class, StepOutcome.NotApplied.class);
+  private static final List<Class<? extends StepOutcome>> REJECTIONS =
+      List.of(StepOutcome.Rejected.class, StepOutcome.Conflict.class, StepOutcome.NotApplied.class);
 
   private final PrometheusRegistry registry = new PrometheusRegistry();
   private final Map<ResourceID, ClusterStats> clusters = new ConcurrentHashMap<>();
@@ -60,7 +60,7 @@ public final class OperatorMetrics implements Metrics {
           "kvorum_operator_steps_total",
           "Number of writes to Kubernetes and to the store.",
           "step");
-  private final Counter refusals =
+  private final Counter rejections =
       counter(
           "kvorum_operator_step_failures_total",
           "Number of steps that failed or were rejected.",
@@ -150,8 +150,8 @@ public final class OperatorMetrics implements Metrics {
     }
     if (outcome instanceof StepOutcome.Applied) {
       steps.labelValues(MetricLabels.values(id, step.action().text())).inc();
-    } else if (REFUSALS.contains(outcome.getClass())) {
-      refusals.labelValues(MetricLabels.values(id, outcome.getClass().getSimpleName())).inc();
+    } else if (REJECTIONS.contains(outcome.getClass())) {
+      rejections.labelValues(MetricLabels.values(id, outcome.getClass().getSimpleName())).inc();
     }
   }
 
@@ -162,8 +162,8 @@ public final class OperatorMetrics implements Metrics {
     Stream.of(Action.values())
         .filter(action -> action != Action.WAIT && action != Action.DONE)
         .forEach(action -> steps.initLabelValues(MetricLabels.values(id, action.text())));
-    REFUSALS.forEach(
-        reason -> refusals.initLabelValues(MetricLabels.values(id, reason.getSimpleName())));
+    REJECTIONS.forEach(
+        reason -> rejections.initLabelValues(MetricLabels.values(id, reason.getSimpleName())));
   }
 
   /// Records the status of a cluster whose reconciliation keeps failing.
@@ -175,7 +175,7 @@ public final class OperatorMetrics implements Metrics {
   public void forget(ResourceID id) {
     clusters.remove(id);
     reconciliations.removeIf(labels -> MetricLabels.areOf(id, labels));
-    for (Counter counter : List.of(changes, steps, refusals)) {
+    for (Counter counter : List.of(changes, steps, rejections)) {
       counter.removeIf(labels -> MetricLabels.areOf(id, labels));
     }
   }

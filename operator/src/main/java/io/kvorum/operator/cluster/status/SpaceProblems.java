@@ -85,7 +85,7 @@ final class SpaceProblems {
   }
 
   Optional<Finding> quotaTooSmall() {
-    return SpaceRules.quotaRefusal(desired, members)
+    return SpaceRules.quotaRejection(desired, members)
         .map(why -> new Finding(Reason.QUOTA_TOO_SMALL, why));
   }
 

@@ -144,7 +144,7 @@ public record Stall(Reason reason, String why, Optional<ObservedMember> member) 
 
   private static Optional<Stall> ofMembers(Situation s) {
     return s.observed().members().stream()
-        .filter(m -> (!m.seesLeader() || m.isSick()) && m.record().phase() != MemberPhase.REMOVED)
+        .filter(m -> (!m.seesLeader() || m.isDegraded()) && m.record().phase() != MemberPhase.REMOVED)
         .filter(m -> m.seed() || m.record().memberId() != null || s.isCanary(m))
         .filter(m -> Stream.ofNullable(s.listingOf(m)).noneMatch(s::isToBeReplaced))
         .map(s::remediation)

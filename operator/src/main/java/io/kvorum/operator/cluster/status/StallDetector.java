@@ -47,7 +47,7 @@ final class StallDetector {
   Optional<Finding> findStall() {
     return StandbyHealthRules.splitBrain(cluster.situation())
         .or(space::quotaTooSmall)
-        .or(this::refusal)
+        .or(this::rejection)
         .or(this::volumesOfAnother)
         .or(this::missingVolume)
         .or(this::lastingCorruption)
@@ -67,11 +67,11 @@ final class StallDetector {
   }
 
   /// A certificate problem, or a Pod or write that Kubernetes rejects.
-  private Optional<Finding> refusal() {
+  private Optional<Finding> rejection() {
     return TlsRotationRules.fault(observed)
         .map(fault -> new Finding(Reason.INVALID_CERTIFICATES, fault))
         .or(() ->
-            Optional.ofNullable(observed.refused().pod())
+            Optional.ofNullable(observed.rejected().pod())
                 .filter(_ -> observed.certificates().usable())
                 .map(why ->
                     new Finding(
@@ -127,7 +127,7 @@ final class StallDetector {
                     .formatted(member.name())));
   }
 
-  Optional<Finding> writesRefused() {
+  Optional<Finding> writesRejected() {
     return corruption().or(space::noSpace);
   }
 

@@ -207,7 +207,7 @@ public final class StatusBuilder {
             .map(_ -> cluster.situation().remediation(member))
             .filter(_ ->
                 !member.seesLeader()
-                    || member.isSick()
+                    || member.isDegraded()
                     || cluster.situation().isCrashLooping(member));
     return new MemberStatus(
         member.name(),
@@ -218,7 +218,7 @@ public final class StatusBuilder {
             .map(each -> each.diagnosis().why())
             .orElse(
                 member.record().phase() == MemberPhase.REMOVED ? member.record().reason() : null),
-        member.isSick() && member.health() instanceof MemberHealth.Up up ? up.degradation() : null,
+        member.isDegraded() && member.health() instanceof MemberHealth.Up up ? up.degradation() : null,
         details.version(),
         details.node(),
         details.databaseBytes() == 0 ? null : size(member.name(), details.databaseBytes()),

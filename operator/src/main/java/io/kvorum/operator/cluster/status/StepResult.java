@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The step of one reconciliation, as the status reports it.
 ///
-/// @param accessDenied the store's message, if it refused the operator as not root
+/// @param accessDenied the store's message, if it rejected the operator as not root
 /// @param auth why the store is not as `spec.auth` says
 /// @param undeclared names the users that the operator does not manage
 public record StepResult(
@@ -33,7 +33,7 @@ public record StepResult(
     return decision.objections().stream()
         .findFirst()
         .or(() ->
-            outcome instanceof StepOutcome.Refused(String why)
+            outcome instanceof StepOutcome.Rejected(String why)
                 ? Optional.of(new Decision.Objection(step(), why))
                 : Optional.empty());
   }
@@ -43,7 +43,7 @@ public record StepResult(
         + switch (outcome) {
           case StepOutcome.Conflict(String why) -> "; the last attempt failed: " + why;
           case StepOutcome.NotApplied(String why) -> "; the last attempt failed: " + why;
-          case StepOutcome.Applied _, StepOutcome.Nothing _, StepOutcome.Refused _ -> "";
+          case StepOutcome.Applied _, StepOutcome.Nothing _, StepOutcome.Rejected _ -> "";
         };
   }
 }

@@ -33,7 +33,7 @@ final class Warnings {
             unusedVolumes(cluster),
             keptVolumes(cluster),
             Optional.ofNullable(cluster.result().undeclared()).filter(_ -> wasRestored(cluster)),
-            SuspensionRules.refusal(settings.desired(), cluster.observed())
+            SuspensionRules.rejection(settings.desired(), cluster.observed())
                 .map(
                     why -> new Finding(Reason.SUSPENSION_REJECTED, "spec.suspendedMembers: " + why)),
             zones.stream()

@@ -117,7 +117,7 @@ final class StatusBuilderTest {
 
   @Test
   void warning_namesTheLimitOfAThrottledMember() {
-    var members = List.of(voter(new MemberHealth.Silent("refused")));
+    var members = List.of(voter(new MemberHealth.Silent("rejected")));
     var slow = new MemberDetails(null, null, 0, 100, 0, null, false, Instant.EPOCH, Instant.MIN);
 
     assertThat(
@@ -138,8 +138,8 @@ final class StatusBuilderTest {
 
   @Test
   void storeThatAsksTheOperatorForAUser_isStalled() {
-    var refused = new MemberHealth.Silent("INVALID_ARGUMENT: etcdserver: user name is empty");
-    var members = List.of(member(1, MemberPhase.VOTER, pod(0, Problem.NONE), refused));
+    var rejected = new MemberHealth.Silent("INVALID_ARGUMENT: etcdserver: user name is empty");
+    var members = List.of(member(1, MemberPhase.VOTER, pod(0, Problem.NONE), rejected));
 
     assertThat(
             condition(
@@ -148,14 +148,14 @@ final class StatusBuilderTest {
                     members,
                     new ReadResult.Unknown<>("no voter answers"),
                     Map.of(),
-                    refused.why())))
+                    rejected.why())))
         .startsWith("True Authentication")
         .contains("spec.auth.rootPasswordSecretRef");
   }
 
   @Test
   void degraded_staysFalse_ifAClusterIsWokenWhileItsOldPodTerminates() {
-    var silent = new MemberHealth.Silent("refused");
+    var silent = new MemberHealth.Silent("rejected");
     var members = List.of(member(1, MemberPhase.VOTER, pod(0, Problem.NONE, true), silent));
     var old =
         new MemberDetails(
@@ -251,7 +251,7 @@ final class StatusBuilderTest {
 
   private static StoreClusterStatus status(int restarts, Problem problem) {
     var up = new MemberHealth.Up("1", "1", false);
-    var silent = new MemberHealth.Silent("refused");
+    var silent = new MemberHealth.Silent("rejected");
     var members =
         List.of(
             member(1, MemberPhase.VOTER, pod(0, Problem.NONE), up),

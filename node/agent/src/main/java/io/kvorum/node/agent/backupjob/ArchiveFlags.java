@@ -49,7 +49,7 @@ record ArchiveFlags(FlagValues values) {
   static final List<FlagSpec> SAVING =
       List.of(
           WORK_DIR,
-          FlagSpec.text("owner", "", "claim the cluster's folder; other owners are refused"),
+          FlagSpec.text("owner", "", "claim the cluster's directory; other owners are rejected"),
           WRITER,
           WITNESSES,
           WITNESSED_AT,
@@ -60,7 +60,7 @@ record ArchiveFlags(FlagValues values) {
               "supersede", "", "give up each TIMELINE/SEQUENCE/REVISION, unless it has grown"),
           FlagSpec.text(
               "supersede-by", "", "with --supersede: only if the cluster has this timeline"),
-          FlagSpec.toggle("adopt", "with --owner: replace the folder's owner"),
+          FlagSpec.toggle("adopt", "with --owner: replace the directory's owner"),
           FlagSpec.text("id", "", "if a run with this ID has finished, only report its backup"),
           FlagSpec.number(
               "hold-bytes",

@@ -50,11 +50,11 @@ final class ArchiveRestore {
                   "backup", "", "restore this backup; with a revision or time, its chain"),
               ArchiveFlags.CLUSTER_ID,
               FlagSpec.toggle("from-data-dir", "SOURCE is the data directory of a stopped member"),
-              FlagSpec.text("expect-cluster-id", "", "with --from-data-dir: refuse other clusters"),
+              FlagSpec.text("expect-cluster-id", "", "with --from-data-dir: reject other clusters"),
               FlagSpec.text("save-to", "", "with --from-data-dir: first save it in this archive"),
               FlagSpec.toggle(
                   "from-store", "SOURCE is the endpoints of a running store; creates a standby"),
-              FlagSpec.number("max-bytes", "with --from-store: refuse a larger store"),
+              FlagSpec.number("max-bytes", "with --from-store: reject a larger store"),
               FlagSpec.toggle(
                   "or-empty", "create an empty store if the archive was read and is empty"),
               FlagSpec.text(
@@ -171,7 +171,7 @@ final class ArchiveRestore {
     }
   }
 
-  /// etcdutl refuses a directory that exists, such as that of an interrupted run.
+  /// etcdutl rejects a directory that exists, such as that of an interrupted run.
   private static void prepareForEtcd(ArchiveRun run) throws IOException {
     String data = run.flags().values().text("data-dir");
     new MemberProgram(run).save(Path.of(data), Path.of(data + ".db"));

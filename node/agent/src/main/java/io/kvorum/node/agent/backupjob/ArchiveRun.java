@@ -3,7 +3,7 @@ package io.kvorum.node.agent.backupjob;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.backup.ArchiveException.Reason;
-import io.kvorum.node.backup.WorkFolder;
+import io.kvorum.node.backup.WorkDirectory;
 import io.kvorum.node.backup.destination.DestinationException;
 import io.kvorum.node.cli.command.Invocation;
 import io.kvorum.node.cli.command.OfflineProcess;
@@ -24,7 +24,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// One run of a command on an archive. It shows progress, owns the work folder, and reports the
+/// One run of a command on an archive. It shows progress, owns the work directory, and reports the
 /// result or the failure in the same way for all commands.
 final class ArchiveRun implements AutoCloseable {
 
@@ -35,7 +35,7 @@ final class ArchiveRun implements AutoCloseable {
   private final ScheduledExecutorService ticker =
       Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().factory());
   private final RunProgress progress = new RunProgress();
-  private volatile @Nullable WorkFolder work;
+  private volatile @Nullable WorkDirectory work;
 
   /// What a command does.
   @FunctionalInterface
@@ -169,15 +169,15 @@ final class ArchiveRun implements AutoCloseable {
     }
   }
 
-  /// The work folder, which is created on first use.
-  WorkFolder work() {
-    WorkFolder folder = work;
-    if (folder == null) {
-      folder = WorkFolder.in(flags().workDirectory());
-      work = folder;
+  /// The work directory, which is created on first use.
+  WorkDirectory work() {
+    WorkDirectory directory = work;
+    if (directory == null) {
+      directory = WorkDirectory.in(flags().workDirectory());
+      work = directory;
       ShutdownSignals.listen(this::abandon);
     }
-    return folder;
+    return directory;
   }
 
   private void abandon() {
@@ -189,9 +189,9 @@ final class ArchiveRun implements AutoCloseable {
   @Override
   public void close() {
     ticker.shutdownNow();
-    WorkFolder folder = work;
-    if (folder != null) {
-      folder.close();
+    WorkDirectory directory = work;
+    if (directory != null) {
+      directory.close();
     }
   }
 }

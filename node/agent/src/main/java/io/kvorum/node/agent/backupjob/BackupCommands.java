@@ -28,14 +28,14 @@ public final class BackupCommands {
   private static final Subcommand BACKUP =
       Subcommand.of(
               "backup URI",
-              "save a full backup or a delta in a bucket or a folder",
+              "save a full backup or a delta in a bucket or a directory",
               ArchiveRun.action(BackupCommands::backup),
               FlagSpec.toggle("delta", "save only what has changed since the last backup"))
           .withFlags(ArchiveFlags.SAVING)
           .withFlags(ArchiveFlags.COMMON)
           .withDetails(
               """
-              URI is s3://BUCKET/PREFIX or a folder. Credentials come from AWS_ACCESS_KEY_ID and
+              URI is s3://BUCKET/PREFIX or a directory. Credentials come from AWS_ACCESS_KEY_ID and
               AWS_SECRET_ACCESS_KEY, or from the AWS SDK's other sources. Name all members in
               --endpoints: ctl reads from a follower.
                 backup /backups --keep-last 7
@@ -195,7 +195,7 @@ public final class BackupCommands {
     BackupName last = replayed.retrieved().route().all().getLast();
     var report = new ArchiveReport();
     report.put("kind", "None");
-    describe(report, catalog.manifest(last).orElseThrow(), catalog.folder().uri(last.dataObject()));
+    describe(report, catalog.manifest(last).orElseThrow(), catalog.directory().uri(last.dataObject()));
     report.put("hash", replayed.hash().hash());
     report.put("restoreSeconds", replayed.restoreSeconds());
     report.put(ArchiveSummary.of(catalog));

@@ -4,7 +4,7 @@ import io.kvorum.node.backup.catalog.ArchiveListing;
 import io.kvorum.node.backup.catalog.ArchiveSummary;
 import io.kvorum.node.backup.catalog.BackupName;
 import io.kvorum.node.backup.catalog.Catalog;
-import io.kvorum.node.backup.catalog.ClusterFolder;
+import io.kvorum.node.backup.catalog.ClusterDirectory;
 import io.kvorum.node.backup.destination.Destination;
 import io.kvorum.node.backup.retention.Pruner;
 import io.kvorum.node.cli.command.Subcommand;
@@ -64,7 +64,7 @@ final class CatalogCommands {
           .forEach(catalog::manifest);
       ArchiveSummary archive = ArchiveSummary.of(catalog);
       var report = new ArchiveReport();
-      report.put("clusterID", catalog.folder().clusterId());
+      report.put("clusterID", catalog.directory().clusterId());
       report.say(BackupTable.of(catalog, archive, run.flags().values().on("all")));
       Optional<BackupName> newest = archive.newest();
       newest.ifPresent(name -> {
@@ -72,7 +72,7 @@ final class CatalogCommands {
         report.put("time", name.time().toString());
         report.say(
             "Timeline %s can be restored up to revision %d, of %s."
-                .formatted(catalog.folder().timeline(), name.revision(), name.time()));
+                .formatted(catalog.directory().timeline(), name.revision(), name.time()));
       });
       report.put(archive);
       archive
@@ -101,14 +101,14 @@ final class CatalogCommands {
           "backup delete needs --cluster-id, and either --name or --all; --owner goes with --all");
     }
     try (Destination destination = flags.open(run.uri())) {
-      var pruner = new Pruner(ClusterFolder.parse(destination, clusterId).orElseThrow().list());
+      var pruner = new Pruner(ClusterDirectory.parse(destination, clusterId).orElseThrow().list());
       run.progress("deleting");
       int deleted =
           all
               ? pruner.deleteAll(owner)
               : pruner.deleteWithDeltas(parse(name), flags.values().text("id"));
       var report = new ArchiveReport();
-      report.put("clusterID", pruner.catalog().folder().clusterId());
+      report.put("clusterID", pruner.catalog().directory().clusterId());
       report.put("deleted", deleted);
       report.say("Deleted %d %s.".formatted(deleted, deleted == 1 ? "backup" : "backups"));
       return report;
@@ -125,14 +125,14 @@ final class CatalogCommands {
   private static ArchiveReport release(ArchiveRun run) throws IOException {
     try (Destination destination = run.flags().open(run.uri());
         RemoteMember store = FollowerChoice.choose(run)) {
-      var folder = new ClusterFolder(destination, store.origin().clusterID(), 1);
-      boolean held = !store.holds(folder).isEmpty();
+      var directory = new ClusterDirectory(destination, store.origin().clusterID(), 1);
+      boolean held = !store.holds(directory).isEmpty();
       if (held) {
-        store.hold(folder, 0, 0);
+        store.hold(directory, 0, 0);
       }
       var report = new ArchiveReport();
-      report.put("clusterID", folder.clusterId());
-      report.say((held ? "Released the hold of " : "The store has no hold for ") + folder.uri());
+      report.put("clusterID", directory.clusterId());
+      report.say((held ? "Released the hold of " : "The store has no hold for ") + directory.uri());
       return report;
     }
   }

@@ -3,7 +3,7 @@ package io.kvorum.node.agent.backupjob;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.backup.ArchiveException.Reason;
-import io.kvorum.node.backup.WorkFolder;
+import io.kvorum.node.backup.WorkDirectory;
 import io.kvorum.node.backup.save.LiveStore;
 import io.kvorum.node.backup.save.Replayer;
 import io.kvorum.node.cli.command.OfflineProcess;
@@ -34,7 +34,7 @@ record MemberProgram(ArchiveRun run) implements Replayer {
       if (e.reason() != Reason.OUT_OF_RANGE || compactRevision <= 0) {
         throw e;
       }
-      WorkFolder.remove(dataDirectory);
+      WorkDirectory.remove(dataDirectory);
       restore(backup, dataDirectory, 0);
     }
   }
@@ -69,11 +69,11 @@ record MemberProgram(ArchiveRun run) implements Replayer {
   }
 
   private String workDirectory() {
-    Path folder = run.work().newPath("member");
+    Path directory = run.work().newPath("member");
     try {
-      return "--work-dir=" + Files.createDirectory(folder);
+      return "--work-dir=" + Files.createDirectory(directory);
     } catch (IOException e) {
-      throw ArchiveException.of(folder, e);
+      throw ArchiveException.of(directory, e);
     }
   }
 

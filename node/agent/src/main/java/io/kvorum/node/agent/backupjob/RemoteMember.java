@@ -9,7 +9,7 @@ import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.backup.ArchiveException.Reason;
 import io.kvorum.node.backup.ProgressStream;
 import io.kvorum.node.backup.catalog.BackupManifest;
-import io.kvorum.node.backup.catalog.ClusterFolder;
+import io.kvorum.node.backup.catalog.ClusterDirectory;
 import io.kvorum.node.backup.save.LiveStore;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.RpcErrors;
@@ -166,13 +166,13 @@ record RemoteMember(
   }
 
   @Override
-  public Map<Integer, Long> holds(ClusterFolder folder) {
+  public Map<Integer, Long> holds(ClusterDirectory directory) {
     var _ = revision();
     var holds = new TreeMap<Integer, Long>();
     try {
       for (HoldRequest hold :
           archiveCall().holds(HoldsRequest.getDefaultInstance()).getHoldsList()) {
-        folder
+        directory
             .numberOf(hold.getArchive())
             .ifPresent(each -> holds.put(each, hold.getFirstRevision()));
       }
@@ -185,11 +185,11 @@ record RemoteMember(
   }
 
   @Override
-  public void hold(ClusterFolder folder, long firstRevision, long maxBytes) {
-    hold(folder.uri(), firstRevision, maxBytes);
-    holds(folder).keySet().stream()
-        .filter(other -> other != folder.number())
-        .forEach(other -> hold(folder.withNumber(other).uri(), 0, 0));
+  public void hold(ClusterDirectory directory, long firstRevision, long maxBytes) {
+    hold(directory.uri(), firstRevision, maxBytes);
+    holds(directory).keySet().stream()
+        .filter(other -> other != directory.number())
+        .forEach(other -> hold(directory.withNumber(other).uri(), 0, 0));
   }
 
   private void hold(String archive, long firstRevision, long maxBytes) {
@@ -230,7 +230,7 @@ record RemoteMember(
     return type.isDenied() || type == ErrorType.CORRUPT || type == ErrorType.REJECTED
         ? new ArchiveException(
             Reason.STORE_REJECTED,
-            "%s refuses: %s; a backup needs a sound member, and the role root (--user, --cert)"
+            "%s rejects: %s; a backup needs a sound member, and the role root (--user, --cert)"
                 .formatted(member, words))
         : new ArchiveException(
             Reason.STORE_UNAVAILABLE,

@@ -64,20 +64,20 @@ sealed interface RestoreSource extends AutoCloseable {
   static RestoreSource of(ArchiveRun run) {
     String source = run.uri();
     if (run.flags().values().on("from-store")) {
-      refuse(run, ARCHIVE_FLAGS, "an archive, not a running store");
+      reject(run, ARCHIVE_FLAGS, "an archive, not a running store");
       return new FromStore(run);
     }
     if (run.flags().values().on("from-data-dir")) {
-      refuse(run, ARCHIVE_FLAGS, "an archive, not a data directory");
+      reject(run, ARCHIVE_FLAGS, "an archive, not a data directory");
       return new FromDataDirectory(run, local(source));
     }
-    refuse(run, List.of("expect-cluster-id", "save-to"), "--from-data-dir");
+    reject(run, List.of("expect-cluster-id", "save-to"), "--from-data-dir");
     if (isInBucket(source) && source.endsWith(".db")) {
-      refuse(run, ARCHIVE_FLAGS, "an archive, not one object");
+      reject(run, ARCHIVE_FLAGS, "an archive, not one object");
       return new FromObject(run);
     }
     if (!source.startsWith("s3://") && Files.isRegularFile(local(source))) {
-      refuse(run, ARCHIVE_FLAGS, "an archive, not one file");
+      reject(run, ARCHIVE_FLAGS, "an archive, not one file");
       return new FromFile(local(source));
     }
     return new FromArchive(run, point(run.flags()), run.flags().open(source));
@@ -92,7 +92,7 @@ sealed interface RestoreSource extends AutoCloseable {
     return Path.of(source.replaceFirst("^file://", "")).toAbsolutePath();
   }
 
-  private static void refuse(ArchiveRun run, List<String> flags, String needed) {
+  private static void reject(ArchiveRun run, List<String> flags, String needed) {
     for (String flag : flags) {
       if (run.flags().values().isSet(flag)) {
         throw ArchiveFlags.invalid("--%s needs %s".formatted(flag, needed));
@@ -201,7 +201,7 @@ sealed interface RestoreSource extends AutoCloseable {
 
     private static void put(
         ArchiveReport report, Catalog catalog, BackupName last, ChainTarget target) {
-      report.put("sourceClusterID", catalog.folder().clusterId());
+      report.put("sourceClusterID", catalog.directory().clusterId());
       // A verification or a survivor's copy may have added an older state after the newest.
       long sequence =
           catalog.backups().stream()
@@ -210,14 +210,14 @@ sealed interface RestoreSource extends AutoCloseable {
               .max()
               .orElseThrow();
       report.put(
-          "ancestor", catalog.folder().timeline() + "/" + sequence + "/" + target.revision());
+          "ancestor", catalog.directory().timeline() + "/" + sequence + "/" + target.revision());
       report.put(
           "earlierTimelines",
           catalog.timeline().ancestors().stream()
               .map(Ancestor::timeline)
               .limit(Ancestry.MAX_SHOWN)
               .collect(Collectors.joining(",")));
-      report.put("uri", catalog.folder().uri(last.dataObject()));
+      report.put("uri", catalog.directory().uri(last.dataObject()));
       report.put("time", target.time().toString());
     }
 
@@ -260,8 +260,8 @@ sealed interface RestoreSource extends AutoCloseable {
       run.progress("downloading " + uri());
       Path file = run.work().newPath("object.db");
       int slash = uri().lastIndexOf('/');
-      try (Destination folder = run.flags().open(uri().substring(0, slash));
-          InputStream in = folder.read(uri().substring(slash + 1))) {
+      try (Destination dir = run.flags().open(uri().substring(0, slash));
+          InputStream in = dir.read(uri().substring(slash + 1))) {
         try (OutputStream out = SyncingOutput.to(file)) {
           // The object's size is not known.
           for (long mebibytes = 0;

@@ -178,7 +178,7 @@ final class ImportSourceTest {
     "B, hidden, UNAVAILABLE",
     "alias, alias, UNAVAILABLE"
   })
-  void source_hasStoppedOnlyIfEachMemberRefuses(
+  void source_hasStoppedOnlyIfEachMemberRejects(
       String given, String advertised, StoreFailure.Kind expected) throws Exception {
     String a = addMember();
     Map<String, String> urls =

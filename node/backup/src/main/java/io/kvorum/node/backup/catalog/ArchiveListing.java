@@ -16,11 +16,11 @@ public final class ArchiveListing {
   public ArchiveListing(Destination destination) {
     this.destination = destination;
     for (String name : destination.directories()) {
-      ClusterFolder.parse(destination, name)
-          .filter(folder -> folder.name().equals(name))
-          .map(ClusterFolder::list)
+      ClusterDirectory.parse(destination, name)
+          .filter(directory -> directory.name().equals(name))
+          .map(ClusterDirectory::list)
           .filter(catalog -> !catalog.objects().isEmpty())
-          .ifPresent(catalog -> catalogs.put(catalog.folder().timeline(), catalog));
+          .ifPresent(catalog -> catalogs.put(catalog.directory().timeline(), catalog));
     }
   }
 
@@ -34,7 +34,7 @@ public final class ArchiveListing {
         timeline.id(),
         _ ->
             new Catalog(
-                new ClusterFolder(destination, timeline.clusterId(), timeline.number()),
+                new ClusterDirectory(destination, timeline.clusterId(), timeline.number()),
                 List.of()));
   }
 
@@ -42,7 +42,7 @@ public final class ArchiveListing {
   /// writer's own, so no other begins in its place.
   public Catalog open(Timeline own, List<Ancestor> ancestors) {
     catalogs.values().stream()
-        .filter(each -> each.folder().clusterId().equals(own.clusterId()))
+        .filter(each -> each.directory().clusterId().equals(own.clusterId()))
         .forEach(Catalog::requireReadable);
     catalog(own).open(own, ancestors);
     return catalog(own);
@@ -56,14 +56,14 @@ public final class ArchiveListing {
     if (wanted.isEmpty() && !missing.isEmpty()) {
       doubts.add(
           "timeline %s is a copy of %s, whose backups are not here; check that it was no drill"
-              .formatted(found.folder().timeline(), String.join(", ", missing)));
+              .formatted(found.directory().timeline(), String.join(", ", missing)));
     }
     catalogs.values().stream()
         .filter(other -> !other.equals(found))
-        .filter(other -> wanted.isEmpty() || wanted.equals(other.folder().clusterId()))
+        .filter(other -> wanted.isEmpty() || wanted.equals(other.directory().clusterId()))
         .flatMap(other ->
             other.lastUpload().filter(other.orphans()::contains).stream()
-                .map(name -> other.folder().uri(name.dataObject())))
+                .map(name -> other.directory().uri(name.dataObject())))
         .forEach(uri -> doubts.add(uri + " has no manifest, and may hold writes of a fork"));
     return doubts;
   }
@@ -125,8 +125,8 @@ public final class ArchiveListing {
         ("%s is missing, and no other manifest is there. Put the manifests back from a copy, or"
                 + " restore revision %d from the file %s")
             .formatted(
-                catalog.folder().uri(full.manifestObject()),
+                catalog.directory().uri(full.manifestObject()),
                 full.revision(),
-                catalog.folder().uri(full.dataObject())));
+                catalog.directory().uri(full.dataObject())));
   }
 }

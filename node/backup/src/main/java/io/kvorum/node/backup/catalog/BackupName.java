@@ -110,7 +110,7 @@ public record BackupName(
     return ORDER.compare(this, other) > 0;
   }
 
-  /// The object with the data, relative to the cluster's folder.
+  /// The object with the data, relative to the cluster's directory.
   public String dataObject() {
     return isFull() ? "full/" + this + ".db" : "delta/" + this + ".gz";
   }

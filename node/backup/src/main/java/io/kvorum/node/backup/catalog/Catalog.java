@@ -24,17 +24,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// What one listing of a cluster's folder shows, and what this run has learned or added since.
+/// What one listing of a cluster's directory shows, and what this run has learned or added since.
 /// Manifests are read only when they are asked for.
 public final class Catalog {
 
-  /// The folder of the objects that take sequence numbers.
+  /// The directory of the objects that take sequence numbers.
   public static final String SEQUENCE = "sequence/";
 
-  /// The folder of the notes that end a chain.
+  /// The directory of the notes that end a chain.
   public static final String ENDED = "ended/";
 
-  /// The folder of the claims. The one with the highest number names the owner.
+  /// The directory of the claims. The one with the highest number names the owner.
   public static final String OWNER = "owner/";
 
   /// The object that names the only writer, and on a second line its site. It may be empty.
@@ -42,7 +42,7 @@ public final class Catalog {
 
   private static final Pattern NUMBERED = Pattern.compile("[a-z]+/(\\d{8,18})\\b");
 
-  private final ClusterFolder folder;
+  private final ClusterDirectory directory;
   private final NavigableMap<String, StoredObject> objects = new TreeMap<>();
   private final List<BackupName> backups = new ArrayList<>();
   private final Map<BackupName, BackupManifest> manifests = new HashMap<>();
@@ -55,10 +55,10 @@ public final class Catalog {
   /// What the manifests of this run list.
   private List<Ancestor> ancestors = List.of();
 
-  Catalog(ClusterFolder folder, List<StoredObject> listed) {
-    this.folder = folder;
+  Catalog(ClusterDirectory directory, List<StoredObject> listed) {
+    this.directory = directory;
     for (StoredObject object : listed) {
-      objects.put(object.name().substring(folder.name().length() + 1), object);
+      objects.put(object.name().substring(directory.name().length() + 1), object);
     }
     for (String object : objects.keySet()) {
       lastSequence = Math.max(lastSequence, object.startsWith(OWNER) ? 0 : number(object));
@@ -94,8 +94,8 @@ public final class Catalog {
     }
   }
 
-  public ClusterFolder folder() {
-    return folder;
+  public ClusterDirectory directory() {
+    return directory;
   }
 
   /// The listed objects by name.
@@ -149,9 +149,9 @@ public final class Catalog {
       return Optional.empty();
     }
     Optional<BackupManifest> found = backups.contains(name) ? manifest(name) : Optional.empty();
-    String draft = ClusterFolder.numbered(SEQUENCE, name.sequence());
+    String draft = ClusterDirectory.numbered(SEQUENCE, name.sequence());
     return found.isEmpty() && objects.containsKey(draft)
-        ? BackupManifest.parse(folder.readText(draft), folder.uri(draft))
+        ? BackupManifest.parse(directory.readText(draft), directory.uri(draft))
         : found;
   }
 
@@ -166,7 +166,7 @@ public final class Catalog {
     if (!manifests.containsKey(name) && !damage.containsKey(name)) {
       try {
         BackupManifest.parse(
-                folder.readText(name.manifestObject()), folder.uri(name.manifestObject()))
+                directory.readText(name.manifestObject()), directory.uri(name.manifestObject()))
             .ifPresentOrElse(
                 manifest -> accept(name, manifest),
                 () -> found(name, name.manifestObject(), "is truncated or altered"));
@@ -182,7 +182,7 @@ public final class Catalog {
 
   private void accept(BackupName name, BackupManifest manifest) {
     if (manifest.name().equals(name.toString())
-        && manifest.store().clusterID().equals(folder.clusterId())) {
+        && manifest.store().clusterID().equals(directory.clusterId())) {
       manifests.put(name, manifest);
     } else {
       found(name, name.manifestObject(), "describes another backup or cluster");
@@ -191,7 +191,7 @@ public final class Catalog {
 
   /// Notes that an object of a backup is damaged.
   public void found(BackupName name, String object, String how) {
-    damage.putIfAbsent(name, folder.uri(object) + " " + how);
+    damage.putIfAbsent(name, directory.uri(object) + " " + how);
   }
 
   /// Notes that a backup's data has the wrong size.
@@ -215,7 +215,7 @@ public final class Catalog {
   /// The damage that this run or an earlier verification has seen.
   public Optional<String> doubt(BackupName name) {
     return isIntact(name) && noted.contains(name)
-        ? Optional.of("a verification found %s damaged".formatted(folder.uri(name.dataObject())))
+        ? Optional.of("a verification found %s damaged".formatted(directory.uri(name.dataObject())))
         : damage(name);
   }
 
@@ -228,21 +228,21 @@ public final class Catalog {
   public void recordDamage() {
     damage.forEach((name, how) -> {
       if (!noted.contains(name)) {
-        var _ = folder.createText(name.damageObject(), how + "\n");
+        var _ = directory.createText(name.damageObject(), how + "\n");
       }
     });
   }
 
   /// Tells later runs that a chain must not be continued.
   public void recordEnd(long chain, String why) {
-    var _ = folder.createText(ClusterFolder.numbered(ENDED, chain), why + "\n");
+    var _ = directory.createText(ClusterDirectory.numbered(ENDED, chain), why + "\n");
   }
 
   /// Why a verification has ended a chain.
   public Optional<String> end(long chain) {
-    String object = ClusterFolder.numbered(ENDED, chain);
+    String object = ClusterDirectory.numbered(ENDED, chain);
     return objects.containsKey(object)
-        ? Optional.of(folder.readText(object).strip())
+        ? Optional.of(directory.readText(object).strip())
         : Optional.empty();
   }
 
@@ -252,7 +252,7 @@ public final class Catalog {
     List<Ancestor> listed = List.of();
     try {
       if (writer == null) {
-        writer = objects.containsKey(WRITER) ? folder.readText(WRITER) : "";
+        writer = objects.containsKey(WRITER) ? directory.readText(WRITER) : "";
       }
       listed =
           lastManifest(Comparator.comparingLong(BackupName::sequence))
@@ -266,8 +266,8 @@ public final class Catalog {
     }
     String[] lines = (Objects.requireNonNullElse(writer, "") + "\n").split("\n", -1);
     return new Timeline(
-        folder.clusterId(),
-        folder.number(),
+        directory.clusterId(),
+        directory.number(),
         lines[0],
         lines[1],
         backups.isEmpty()
@@ -297,7 +297,7 @@ public final class Catalog {
   void open(Timeline own, List<Ancestor> newAncestors) {
     if (objects.isEmpty()) {
       String newWriter = own.writer().isEmpty() ? "" : own.writer() + "\n" + own.site();
-      folder.requireCreated(folder.createText(WRITER, newWriter), WRITER);
+      directory.requireCreated(directory.createText(WRITER, newWriter), WRITER);
       writer = newWriter;
     }
     ancestors = newAncestors;
@@ -312,7 +312,7 @@ public final class Catalog {
       ancestors = ancestors.stream().map(Ancestor::diverged).toList();
     }
     BackupManifest manifest =
-        folder.publish(
+        directory.publish(
             draft,
             lastSequence,
             ancestors,
@@ -339,7 +339,7 @@ public final class Catalog {
         .findFirst();
   }
 
-  /// Makes `owner` the folder's owner, or fails if it has another.
+  /// Makes `owner` the directory's owner, or fails if it has another.
   public void claim(String owner, boolean takeOver) {
     long last = lastClaim();
     if (last > 0 && owner(last).equals(owner)) {
@@ -348,7 +348,7 @@ public final class Catalog {
     if (last > 0 && !takeOver) {
       throw inUse(last);
     }
-    if (!folder.createText(ClusterFolder.numbered(OWNER, last + 1), owner)) {
+    if (!directory.createText(ClusterDirectory.numbered(OWNER, last + 1), owner)) {
       throw inUse(last + 1);
     }
   }
@@ -369,7 +369,7 @@ public final class Catalog {
   }
 
   private String owner(long claim) {
-    return folder.readText(ClusterFolder.numbered(OWNER, claim));
+    return directory.readText(ClusterDirectory.numbered(OWNER, claim));
   }
 
   private ArchiveException inUse(long claim) {
@@ -378,6 +378,6 @@ public final class Catalog {
         ("%s belongs to \"%s\", as %s says; use another destination, or take this one over"
                 + " (--adopt) if that owner is gone")
             .formatted(
-                folder.uri(), owner(claim), folder.uri(ClusterFolder.numbered(OWNER, claim))));
+                directory.uri(), owner(claim), directory.uri(ClusterDirectory.numbered(OWNER, claim))));
   }
 }

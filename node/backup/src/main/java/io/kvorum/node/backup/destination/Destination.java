@@ -10,8 +10,8 @@ import java.util.List;
 /// help. So do the streams of [#read].
 public interface Destination extends AutoCloseable {
 
-  /// Returns the address of an object, such as `s3://bucket/prefix/name` or `file:///folder/name`.
-  /// The empty name gives the address of the destination itself.
+  /// Returns the address of an object, such as `s3://bucket/prefix/name` or
+  /// `file:///directory/name`. The empty name gives the address of the destination itself.
   String uri(String name);
 
   /// Creates an object from a stream of unknown length, in bounded memory. The object appears whole

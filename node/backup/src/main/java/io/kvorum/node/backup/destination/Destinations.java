@@ -9,8 +9,8 @@ public final class Destinations {
 
   private Destinations() {}
 
-  /// Opens `s3://bucket/prefix`, or a folder given as a path or as `file:///path`. Nothing in the
-  /// address is percent-encoded. No request is sent yet.
+  /// Opens `s3://bucket/prefix`, or a directory given as a path or as `file:///path`. Nothing in
+  /// the address is percent-encoded. No request is sent yet.
   ///
   /// @throws IllegalArgumentException if the address or an option is wrong
   public static Destination open(String uri, S3Options options) {
@@ -19,13 +19,13 @@ public final class Destinations {
       return S3Destination.open(S3Address.parse(uri), options);
     }
     if (uri.startsWith(FILE + "/")) {
-      return new FolderDestination(Path.of(uri.substring(FILE.length())));
+      return new DirectoryDestination(Path.of(uri.substring(FILE.length())));
     }
     if (uri.isBlank() || uri.matches("[A-Za-z][A-Za-z0-9+.-]*:/.*")) {
       throw new IllegalArgumentException(
-          "\"%s\" is no destination; give s3://BUCKET/PREFIX, file:///FOLDER or a folder's path"
+          "\"%s\" is no destination; give s3://BUCKET/PREFIX, file:///DIRECTORY or a directory's path"
               .formatted(uri));
     }
-    return new FolderDestination(Path.of(uri));
+    return new DirectoryDestination(Path.of(uri));
   }
 }

@@ -1,6 +1,6 @@
 package io.kvorum.node.backup.destination;
 
-/// A bucket and a folder in it.
+/// A bucket and a directory in it.
 ///
 /// @param prefix empty, or ends with `/`
 record S3Address(String bucket, String prefix) {
@@ -14,8 +14,8 @@ record S3Address(String bucket, String prefix) {
           "\"%s\" names no bucket; write s3://BUCKET/PREFIX, and give the host as the endpoint"
               .formatted(uri));
     }
-    String folder = parts.length == 1 ? "" : parts[1].replaceAll("^/+|/+$", "");
-    return new S3Address(parts[0], folder.isEmpty() ? "" : ObjectNames.checked(folder) + "/");
+    String directory = parts.length == 1 ? "" : parts[1].replaceAll("^/+|/+$", "");
+    return new S3Address(parts[0], directory.isEmpty() ? "" : ObjectNames.checked(directory) + "/");
   }
 
   String key(String name) {
@@ -23,7 +23,7 @@ record S3Address(String bucket, String prefix) {
   }
 
   String uri(String name) {
-    String folder = SCHEME + bucket + "/" + prefix;
-    return name.isEmpty() ? folder.substring(0, folder.length() - 1) : folder + name;
+    String directory = SCHEME + bucket + "/" + prefix;
+    return name.isEmpty() ? directory.substring(0, directory.length() - 1) : directory + name;
   }
 }

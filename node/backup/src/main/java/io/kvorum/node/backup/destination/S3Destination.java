@@ -24,7 +24,7 @@ import software.amazon.awssdk.services.s3.model.ObjectLockLegalHoldStatus;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
-/// A folder in a bucket of any store that speaks the S3 API.
+/// A directory in a bucket of any store that speaks the S3 API.
 final class S3Destination implements Destination {
 
   /// A page has up to 1,000 objects. Far more than any archive holds means a wrong prefix.
@@ -71,16 +71,16 @@ final class S3Destination implements Destination {
 
   @Override
   public List<StoredObject> list(String prefix) {
-    String folder = bucket.address().prefix();
+    String directory = bucket.address().prefix();
     var found = new ArrayList<StoredObject>();
     listPages(
         prefix,
         null,
         page -> {
           for (S3Object object : page.contents()) {
-            // Web consoles create an empty object for each folder.
+            // Web consoles create an empty object for each directory.
             if (!object.key().endsWith("/")) {
-              String name = object.key().substring(folder.length());
+              String name = object.key().substring(directory.length());
               found.add(new StoredObject(name, object.size(), object.lastModified()));
             }
           }
@@ -175,16 +175,16 @@ final class S3Destination implements Destination {
   @Override
   public void abortUploads(String prefix, Duration olderThan) {
     Instant limit = Instant.now().minus(olderThan);
-    String folder = bucket.address().prefix();
+    String directory = bucket.address().prefix();
     ListMultipartUploadsRequest request =
-        ListMultipartUploadsRequest.builder().bucket(bucket.name()).prefix(folder + prefix).build();
+        ListMultipartUploadsRequest.builder().bucket(bucket.name()).prefix(directory + prefix).build();
     ListMultipartUploadsResponse page =
         bucket
             .attempts("list the uploads in", prefix)
             .ask(() -> bucket.client().listMultipartUploads(request));
     for (MultipartUpload upload : page.uploads()) {
-      if (upload.key().startsWith(folder + prefix) && upload.initiated().isBefore(limit)) {
-        String name = upload.key().substring(folder.length());
+      if (upload.key().startsWith(directory + prefix) && upload.initiated().isBefore(limit)) {
+        String name = upload.key().substring(directory.length());
         var _ = bucket.attempts("abort the upload of", name).ask(() -> abort(upload));
       }
     }

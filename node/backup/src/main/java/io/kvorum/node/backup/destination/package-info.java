@@ -1,4 +1,4 @@
-/// The places that keep backups: an S3 bucket or a folder. [Destinations] opens either as a
+/// The places that keep backups: an S3 bucket or a directory. [Destinations] opens either as a
 /// [Destination].
 @NullMarked
 package io.kvorum.node.backup.destination;

@@ -50,7 +50,7 @@ public record ChainGaps(Catalog catalog, BackupChain chain) {
             catalog.objects().containsKey(name.dataObject())
                 ? name.manifestObject()
                 : name.dataObject())
-        .map(object -> catalog.folder().uri(object) + " is missing");
+        .map(object -> catalog.directory().uri(object) + " is missing");
   }
 
   /// The revisions that can be restored, such as `7, 20 to 31`.

@@ -2,7 +2,7 @@ package io.kvorum.node.backup.restore;
 
 import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.backup.ProgressStream;
-import io.kvorum.node.backup.WorkFolder;
+import io.kvorum.node.backup.WorkDirectory;
 import io.kvorum.node.backup.catalog.BackupChain;
 import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.backup.catalog.BackupName;
@@ -23,16 +23,16 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
-/// Copies backups into the work folder, once each, and checks them against their manifests. The
+/// Copies backups into the work directory, once each, and checks them against their manifests. The
 /// catalog learns of any damage.
 final class Downloads {
 
   private final Catalog catalog;
-  private final WorkFolder work;
+  private final WorkDirectory work;
   private final Consumer<String> progress;
   private final Map<BackupName, Path> files = new HashMap<>();
 
-  Downloads(Catalog catalog, WorkFolder work, Consumer<String> progress) {
+  Downloads(Catalog catalog, WorkDirectory work, Consumer<String> progress) {
     this.catalog = catalog;
     this.work = work;
     this.progress = progress;
@@ -58,7 +58,7 @@ final class Downloads {
     MessageDigest digest = BackupFile.sha256();
     try (InputStream in =
             new ProgressStream(
-                catalog.folder().read(name.dataObject()), name.sizeBytes(), percent);
+                catalog.directory().read(name.dataObject()), name.sizeBytes(), percent);
         OutputStream out = new DigestOutputStream(SyncingOutput.to(file), digest)) {
       long sizeBytes = in.transferTo(out);
       check(manifest, sizeBytes, HexFormat.of().formatHex(digest.digest()));
@@ -73,7 +73,7 @@ final class Downloads {
     if (catalog.isIntact(name)) {
       files.put(name, file);
     } else {
-      WorkFolder.remove(file);
+      WorkDirectory.remove(file);
     }
   }
 
@@ -103,7 +103,7 @@ final class Downloads {
 
   /// Removes all files.
   void clear() {
-    files.values().forEach(WorkFolder::remove);
+    files.values().forEach(WorkDirectory::remove);
     files.clear();
   }
 }

@@ -2,7 +2,7 @@ package io.kvorum.node.backup.restore;
 
 import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.backup.ArchiveException.Reason;
-import io.kvorum.node.backup.WorkFolder;
+import io.kvorum.node.backup.WorkDirectory;
 import io.kvorum.node.backup.catalog.BackupChain;
 import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.backup.catalog.BackupName;
@@ -31,22 +31,22 @@ import java.util.function.Consumer;
 public final class Retrieval {
 
   private final Catalog catalog;
-  private final WorkFolder work;
+  private final WorkDirectory work;
   private final Consumer<String> progress;
   private final Downloads downloads;
-  private final Refusals refusals;
+  private final Rejections rejections;
   private final List<String> warnings = new ArrayList<>();
 
-  /// A file in the work folder, and the backups that it was made of.
+  /// A file in the work directory, and the backups that it was made of.
   public record Retrieved(Path file, BackupChain.Route route) {}
 
   /// Prepares to read from a catalog that has a backup.
-  public Retrieval(Catalog catalog, WorkFolder work, Consumer<String> progress) {
+  public Retrieval(Catalog catalog, WorkDirectory work, Consumer<String> progress) {
     this.catalog = catalog;
     this.work = work;
     this.progress = progress;
     downloads = new Downloads(catalog, work, progress);
-    refusals = new Refusals(catalog, downloads);
+    rejections = new Rejections(catalog, downloads);
   }
 
   /// What the user should know about the state that was found.
@@ -62,7 +62,7 @@ public final class Retrieval {
     Optional<BackupName> backup =
         backupName.isEmpty() ? Optional.empty() : Optional.of(named(backupName));
     ChainTarget target =
-        new TargetSearch(catalog, downloads, refusals, warnings::add).find(point, backup);
+        new TargetSearch(catalog, downloads, rejections, warnings::add).find(point, backup);
     BackupName newest = catalog.newest().orElseThrow();
     if (backup.isEmpty() && point instanceof RestorePoint.Newest) {
       requireNoLaterBackup(newest);
@@ -112,7 +112,7 @@ public final class Retrieval {
             new ArchiveException(
                 Reason.NO_BACKUP,
                 "%s does not exist; `ctl backup list` shows the backups that do"
-                    .formatted(catalog.folder().uri("manifests/" + text + ".json"))));
+                    .formatted(catalog.directory().uri("manifests/" + text + ".json"))));
   }
 
   /// A delta is uploaded only after its predecessor's manifest. So one that starts beyond the
@@ -130,7 +130,7 @@ public final class Retrieval {
           ("%s is missing, and so are manifests before it. Put them back from a copy; without them,"
                   + " the last backup has revision %d (--backup %s)")
               .formatted(
-                  catalog.folder().uri(later.orElseThrow().manifestObject()),
+                  catalog.directory().uri(later.orElseThrow().manifestObject()),
                   newest.revision(),
                   newest));
     }
@@ -141,7 +141,7 @@ public final class Retrieval {
         catalog.orphans().stream()
                 .filter(orphan -> orphan.isAfter(newest))
                 .max(BackupName.ORDER)
-                .map(orphan -> catalog.folder().uri(orphan.dataObject()))
+                .map(orphan -> catalog.directory().uri(orphan.dataObject()))
                 .orElse("a backup")
             + " is newer but has no manifest: its run has not finished, or it was removed");
   }
@@ -150,7 +150,7 @@ public final class Retrieval {
   public Retrieved retrieve(ChainTarget target) {
     BackupChain.Route route = fetch(target);
     String avoided =
-        refusals.damage(target.plannedRoute().map(BackupChain.Route::all).orElse(List.of()));
+        rejections.damage(target.plannedRoute().map(BackupChain.Route::all).orElse(List.of()));
     if (!avoided.isEmpty()) {
       warnings.add(
           "%s; other backups lead to the same revision, with the leases and accounts of %s"
@@ -197,7 +197,7 @@ public final class Retrieval {
     BackupChain.Route route;
     // Each round that fails has found more damage, so the search ends.
     do {
-      route = target.route(catalog::isIntact).orElseThrow(() -> refusals.of(target));
+      route = target.route(catalog::isIntact).orElseThrow(() -> rejections.of(target));
     } while (!downloads.fetchAll(route));
     return route;
   }

@@ -17,7 +17,7 @@ import java.util.function.Predicate;
 
 /// Finds the revision and the chain that a restore is asked for. Damage never changes the answer.
 record TargetSearch(
-    Catalog catalog, Downloads downloads, Refusals refusals, Consumer<String> warnings) {
+    Catalog catalog, Downloads downloads, Rejections rejections, Consumer<String> warnings) {
 
   /// Sound clocks differ by less than this.
   private static final Duration MAX_SKEW = Duration.ofMinutes(1);
@@ -58,12 +58,12 @@ record TargetSearch(
     BackupName upTo =
         chain
             .last(name -> name.revision() <= revision)
-            .orElseThrow(() -> refusals.uncovered(chain, revision));
+            .orElseThrow(() -> rejections.uncovered(chain, revision));
     Instant time =
         chain.backups().stream()
             .filter(name -> name.revision() >= revision)
             .findFirst()
-            .orElseThrow(() -> refusals.uncovered(chain, revision))
+            .orElseThrow(() -> rejections.uncovered(chain, revision))
             .time();
     return new ChainTarget(chain, revision, upTo, time, false);
   }
@@ -100,7 +100,7 @@ record TargetSearch(
       if (wasAhead(chain, delta)) {
         continue;
       }
-      Path file = downloads.fetch(delta).orElseThrow(() -> refusals.damaged(chain, delta));
+      Path file = downloads.fetch(delta).orElseThrow(() -> rejections.damaged(chain, delta));
       for (ClockSample sample : DeltaReader.clock(file)) {
         if (sample.getUnixMillis() > time.toEpochMilli()) {
           return last;
@@ -114,7 +114,7 @@ record TargetSearch(
     }
     if (reached < chain.newest().revision()) {
       if (new ChainGaps(catalog, chain).removedBefore(reached + 1).isPresent()) {
-        throw refusals.uncovered(chain, reached + 1);
+        throw rejections.uncovered(chain, reached + 1);
       }
       warnings.accept(
           "no delta follows revision %d, so later changes before %s are not known"
@@ -134,7 +134,7 @@ record TargetSearch(
         Reason.OUT_OF_RANGE,
         "%s has no backup from %s or before; the oldest is from %s"
             .formatted(
-                catalog.folder().uri(),
+                catalog.directory().uri(),
                 time,
                 catalog.backups().stream()
                     .map(BackupName::time)

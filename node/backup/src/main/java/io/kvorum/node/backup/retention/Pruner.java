@@ -68,7 +68,7 @@ public record Pruner(Catalog catalog) {
       throw new ArchiveException(
           Reason.DESTINATION_IN_USE,
           "another run than %s made %s, so it stays"
-              .formatted(id, catalog.folder().uri(name.dataObject())));
+              .formatted(id, catalog.directory().uri(name.dataObject())));
     }
     BackupChain chain = catalog.chain(name.chain());
     var doomed = new HashSet<>(chain.restorable(_ -> true));
@@ -78,7 +78,7 @@ public record Pruner(Catalog catalog) {
       throw new ArchiveException(
           Reason.DESTINATION_IN_USE,
           "the deltas of other runs need %s, so it stays"
-              .formatted(catalog.folder().uri(name.dataObject())));
+              .formatted(catalog.directory().uri(name.dataObject())));
     }
     return deleteOrFail(doomed);
   }
@@ -106,8 +106,8 @@ public record Pruner(Catalog catalog) {
               .map(name -> !doomed.contains(name) && !kept.contains(name))
               .orElse(kept.isEmpty() || object.startsWith(Catalog.OWNER));
       // A writer must not fall back to a timeline that it has forked from.
-      if (isLeftover && !(object.equals(Catalog.WRITER) && catalog.folder().number() > 1)) {
-        var _ = catalog.folder().delete(object);
+      if (isLeftover && !(object.equals(Catalog.WRITER) && catalog.directory().number() > 1)) {
+        var _ = catalog.directory().delete(object);
       }
     }
     return deleted;
@@ -120,7 +120,7 @@ public record Pruner(Catalog catalog) {
         throw new ArchiveException(
             Reason.ACCESS_DENIED,
             "%s is locked against deletion; try again when its lock has ended"
-                .formatted(catalog.folder().uri(name.manifestObject())));
+                .formatted(catalog.directory().uri(name.manifestObject())));
       }
     }
     return before - catalog.backups().size();
@@ -128,15 +128,15 @@ public record Pruner(Catalog catalog) {
 
   /// Deletes a backup, unless its manifest is locked. Locked data stays as an orphan.
   public boolean delete(BackupName name) {
-    if (!catalog.folder().delete(name.manifestObject())) {
+    if (!catalog.directory().delete(name.manifestObject())) {
       return false;
     }
     catalog.forget(name);
-    if (catalog.folder().delete(name.dataObject())) {
+    if (catalog.directory().delete(name.dataObject())) {
       catalog.objects().remove(name.dataObject());
     }
     if (catalog.objects().containsKey(name.damageObject())) {
-      var _ = catalog.folder().delete(name.damageObject());
+      var _ = catalog.directory().delete(name.damageObject());
     }
     return true;
   }
@@ -173,11 +173,11 @@ public record Pruner(Catalog catalog) {
     }
     for (String object : leftovers) {
       // Those after a locked one are younger, and so locked too.
-      if (modified(object).isBefore(limit) && !catalog.folder().delete(object)) {
+      if (modified(object).isBefore(limit) && !catalog.directory().delete(object)) {
         break;
       }
     }
-    catalog.folder().abortUploads(ABANDONED);
+    catalog.directory().abortUploads(ABANDONED);
   }
 
   private Instant modified(String object) {

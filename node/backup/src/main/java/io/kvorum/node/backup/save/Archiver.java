@@ -1,14 +1,14 @@
 package io.kvorum.node.backup.save;
 
 import io.kvorum.node.backup.ArchiveException;
-import io.kvorum.node.backup.WorkFolder;
+import io.kvorum.node.backup.WorkDirectory;
 import io.kvorum.node.backup.catalog.Ancestor;
 import io.kvorum.node.backup.catalog.Ancestry;
 import io.kvorum.node.backup.catalog.ArchiveListing;
 import io.kvorum.node.backup.catalog.ArchiveSummary;
 import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.backup.catalog.Catalog;
-import io.kvorum.node.backup.catalog.ClusterFolder;
+import io.kvorum.node.backup.catalog.ClusterDirectory;
 import io.kvorum.node.backup.catalog.Timeline;
 import io.kvorum.node.backup.destination.Destination;
 import io.kvorum.node.backup.destination.DestinationException;
@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
 public record Archiver(
     Destination destination,
     LiveStore store,
-    WorkFolder work,
+    WorkDirectory work,
     InstantSource clock,
     Consumer<String> progress) {
 
@@ -89,7 +89,7 @@ public record Archiver(
       Function<ChainWriter, ChainWriter.Saved> step) {
     BackupRequest request = writer.request();
     Catalog catalog = writer.catalog();
-    ClusterFolder folder = catalog.folder();
+    ClusterDirectory directory = catalog.directory();
     if (!request.labels().owner().isEmpty()) {
       catalog.claim(request.labels().owner(), request.takeOver());
     }
@@ -102,7 +102,7 @@ public record Archiver(
     var warnings = new ArrayList<>(saved.warnings());
     if (request.holdBytes() > 0 && saved.holdFrom() > 0) {
       try {
-        store.hold(folder, saved.holdFrom(), request.holdBytes());
+        store.hold(directory, saved.holdFrom(), request.holdBytes());
       } catch (ArchiveException e) {
         warnings.add("compaction will not wait for the next delta: " + e.text());
       }
@@ -119,7 +119,7 @@ public record Archiver(
     List<Timeline> forks = ancestry.forks(own);
     return new BackupOutcome(
         saved.backup(),
-        folder.uri(saved.backup().backup().dataObject()),
+        directory.uri(saved.backup().backup().dataObject()),
         !saved.made(),
         saved.gap(),
         ArchiveSummary.of(after),
@@ -177,7 +177,7 @@ public record Archiver(
     Path file = work.newPath("compared.db");
     store.saveSnapshot(file);
     boolean passes = test.test(file);
-    WorkFolder.remove(file);
+    WorkDirectory.remove(file);
     return passes;
   }
 
@@ -203,7 +203,7 @@ public record Archiver(
       try {
         progress.accept("deleting old backups");
         // Others may have written or deleted since the first listing.
-        after = after.folder().list();
+        after = after.directory().list();
         new Pruner(after).apply(request.retention(), request.labels().owner());
         Timeline own = writer.catalog().timeline();
         // A locked backup needs the older ones, so it ends the work.

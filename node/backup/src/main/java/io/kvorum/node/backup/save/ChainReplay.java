@@ -2,7 +2,7 @@ package io.kvorum.node.backup.save;
 
 import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.backup.ArchiveException.Reason;
-import io.kvorum.node.backup.WorkFolder;
+import io.kvorum.node.backup.WorkDirectory;
 import io.kvorum.node.backup.catalog.BackupName;
 import io.kvorum.node.backup.catalog.Catalog;
 import io.kvorum.node.backup.destination.DestinationException;
@@ -21,12 +21,12 @@ public final class ChainReplay {
 
   private final Catalog catalog;
   private final Replayer replayer;
-  private final WorkFolder work;
+  private final WorkDirectory work;
   private final Consumer<String> progress;
   private final Retrieval retrieval;
   private final List<String> warnings = new ArrayList<>();
 
-  /// A restored data directory in the work folder.
+  /// A restored data directory in the work directory.
   ///
   /// @param restoreSeconds the time to download, compose and restore
   public record Replayed(
@@ -36,7 +36,7 @@ public final class ChainReplay {
       double restoreSeconds) {}
 
   public ChainReplay(
-      Catalog catalog, Replayer replayer, WorkFolder work, Consumer<String> progress) {
+      Catalog catalog, Replayer replayer, WorkDirectory work, Consumer<String> progress) {
     this.catalog = catalog;
     this.replayer = replayer;
     this.work = work;
@@ -75,7 +75,7 @@ public final class ChainReplay {
       if (e.reason() != Reason.DAMAGED) {
         throw e;
       }
-      String uri = catalog.folder().uri(backup.dataObject());
+      String uri = catalog.directory().uri(backup.dataObject());
       throw end(
           backup,
           new ArchiveException(

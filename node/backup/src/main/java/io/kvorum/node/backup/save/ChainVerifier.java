@@ -2,7 +2,7 @@ package io.kvorum.node.backup.save;
 
 import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.backup.ArchiveException.Reason;
-import io.kvorum.node.backup.WorkFolder;
+import io.kvorum.node.backup.WorkDirectory;
 import io.kvorum.node.backup.catalog.BackupDraft;
 import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.backup.catalog.BackupName;
@@ -74,7 +74,7 @@ record ChainVerifier(ChainWriter writer, Replayer replayer) {
     if (ChainHead.of(catalog) instanceof ChainHead.Broken) {
       BackupName newest = catalog.newest().orElseThrow();
       if (catalog.end(newest.chain()).isEmpty()) {
-        WorkFolder.remove(replay().retrieve(newest).file());
+        WorkDirectory.remove(replay().retrieve(newest).file());
       }
     }
   }
@@ -90,10 +90,10 @@ record ChainVerifier(ChainWriter writer, Replayer replayer) {
     Path file = replayed.retrieved().file();
     // The composed file still has all that was compacted, and would grow with each proof.
     if (!replayed.retrieved().route().deltas().isEmpty()) {
-      WorkFolder.remove(file);
+      WorkDirectory.remove(file);
       saveAndProve(replayed.dataDirectory(), file, live);
     }
-    WorkFolder.remove(replayed.dataDirectory());
+    WorkDirectory.remove(replayed.dataDirectory());
     writer.archiver().progress().accept("checking the new full backup");
     BackupManifest.Contents contents = FullFile.read(file, Optional.empty()).contents();
     if (contents.revision() != newest.revision()) {
@@ -133,7 +133,7 @@ record ChainVerifier(ChainWriter writer, Replayer replayer) {
   /// backups in favour of this file, so it needs a proof of its own.
   private void saveAndProve(Path dataDirectory, Path file, LiveStore.KvHash live) {
     replayer.save(dataDirectory, file);
-    WorkFolder.remove(dataDirectory);
+    WorkDirectory.remove(dataDirectory);
     writer.archiver().progress().accept("restoring the new full backup");
     replayer.restore(file, dataDirectory, live.compactRevision());
     long hash = replayer.hash(dataDirectory).hash();
@@ -154,7 +154,7 @@ record ChainVerifier(ChainWriter writer, Replayer replayer) {
                 + " has %d (compacted at %d). Compare the members with `ctl endpoint hashkv"
                 + " --cluster`")
             .formatted(
-                writer.catalog().folder().uri(newest.dataObject()),
+                writer.catalog().directory().uri(newest.dataObject()),
                 newest.revision(),
                 replayed.hash(),
                 replayed.compactRevision(),

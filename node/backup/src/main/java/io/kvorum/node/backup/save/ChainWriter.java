@@ -1,7 +1,7 @@
 package io.kvorum.node.backup.save;
 
 import io.kvorum.node.backup.ArchiveException;
-import io.kvorum.node.backup.WorkFolder;
+import io.kvorum.node.backup.WorkDirectory;
 import io.kvorum.node.backup.catalog.BackupDraft;
 import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.backup.catalog.BackupName;
@@ -37,7 +37,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
   private sealed interface Extension {
     record Done(BackupManifest last, boolean made) implements Extension {}
 
-    record Refused(Lineage.Verdict verdict) implements Extension {}
+    record Rejected(Lineage.Verdict verdict) implements Extension {}
   }
 
   /// Saves what has changed: as deltas if it can, else as a full backup.
@@ -50,7 +50,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
             case Extension.Done(BackupManifest last, boolean made) ->
                 new Saved(
                     made ? last : head.newest(), made, last.backup().revision(), "", List.of());
-            case Extension.Refused(Lineage.Verdict verdict) ->
+            case Extension.Rejected(Lineage.Verdict verdict) ->
                 saveFull(ChainHead.of(catalog), labels, gap(verdict, head.newest()));
           };
     };
@@ -127,7 +127,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
     // A broken chain holds writes too, and names tell of them without a manifest.
     if (revision < catalog.timeline().revision()
         || newest.map(each -> isFork(file, full, each)).orElse(needsProof)) {
-      WorkFolder.remove(file);
+      WorkDirectory.remove(file);
       throw new Forked();
     }
     OptionalLong chain =
@@ -145,9 +145,9 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
   /// from. It names no timeline, because the store may not continue this one.
   private void maybeHoldMeanwhile() {
     LiveStore store = archiver.store();
-    if (request.holdBytes() > 0 && store.holds(catalog.folder()).isEmpty()) {
+    if (request.holdBytes() > 0 && store.holds(catalog.directory()).isEmpty()) {
       try {
-        store.hold(catalog.folder().withNumber(0), store.revision(), request.holdBytes());
+        store.hold(catalog.directory().withNumber(0), store.revision(), request.holdBytes());
       } catch (ArchiveException _) {
         // The hold after the backup will fail too, and warns.
       }
@@ -206,12 +206,12 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
       Lineage.Verdict verdict =
           catalog.manifestOrDraft(last).map(this::prove).orElse(Lineage.Verdict.UNKNOWN);
       if (verdict != Lineage.Verdict.MATCHES) {
-        return new Extension.Refused(verdict);
+        return new Extension.Rejected(verdict);
       }
     }
-    Extension extension = new Extension.Refused(Lineage.Verdict.UNKNOWN);
+    Extension extension = new Extension.Rejected(Lineage.Verdict.UNKNOWN);
     for (BackupManifest start : head.starts()) {
-      if (extension.equals(new Extension.Refused(Lineage.Verdict.UNKNOWN))) {
+      if (extension.equals(new Extension.Rejected(Lineage.Verdict.UNKNOWN))) {
         extension = extend(start, head.newest(), labels);
       }
     }
@@ -236,7 +236,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
     while (last.backup().revision() < goal) {
       Lineage.Verdict verdict = lineage(last, newest);
       if (verdict != Lineage.Verdict.MATCHES) {
-        return new Extension.Refused(verdict);
+        return new Extension.Rejected(verdict);
       }
       Path file = archiver.work().newPath("delta.gz");
       DeltaReceiver.Received delta =
@@ -244,7 +244,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
               .receive(archiver.store(), request.deltaBytes(), file)
               .orElse(null);
       if (delta == null) {
-        return new Extension.Refused(Lineage.Verdict.UNKNOWN);
+        return new Extension.Rejected(Lineage.Verdict.UNKNOWN);
       }
       if (!needsBackup
           && !hasOnlyNewWitnesses(newest)
@@ -300,7 +300,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
 
   BackupManifest publish(BackupDraft draft) {
     BackupManifest manifest = catalog.publish(draft, archiver.progress());
-    WorkFolder.remove(draft.file());
+    WorkDirectory.remove(draft.file());
     return manifest;
   }
 }

@@ -1,7 +1,7 @@
 package io.kvorum.node.backup.save;
 
 import io.kvorum.node.backup.ArchiveException;
-import io.kvorum.node.backup.WorkFolder;
+import io.kvorum.node.backup.WorkDirectory;
 import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.KeyBucket;
 import java.io.BufferedInputStream;
@@ -29,7 +29,7 @@ final class ChangeHashes implements AutoCloseable {
   private static final Hash DELETED = new Hash(0, 0);
 
   private final MessageDigest digest = BackupFile.sha256();
-  private final Path folder;
+  private final Path directory;
   private final Map<Integer, OutputStream> shares = new HashMap<>();
 
   /// The changes after one revision, up to another.
@@ -37,8 +37,8 @@ final class ChangeHashes implements AutoCloseable {
 
   private record Hash(long high, long low) {}
 
-  ChangeHashes(WorkFolder work) {
-    folder = work.newPath("hashes");
+  ChangeHashes(WorkDirectory work) {
+    directory = work.newPath("hashes");
   }
 
   /// Adds the next row. One without a value is no change.
@@ -56,18 +56,18 @@ final class ChangeHashes implements AutoCloseable {
     try {
       OutputStream out = shares.get(share);
       if (out == null) {
-        Files.createDirectories(folder);
+        Files.createDirectories(directory);
         out = new BufferedOutputStream(Files.newOutputStream(file(share)));
         shares.put(share, out);
       }
       out.write(entry.array());
     } catch (IOException e) {
-      throw ArchiveException.of(folder, e);
+      throw ArchiveException.of(directory, e);
     }
   }
 
   private Path file(int share) {
-    return folder.resolve(Integer.toString(share));
+    return directory.resolve(Integer.toString(share));
   }
 
   Span span(long after, long upTo) {
@@ -100,7 +100,7 @@ final class ChangeHashes implements AutoCloseable {
           }
         }
       } catch (IOException e) {
-        throw ArchiveException.of(span.history.folder, e);
+        throw ArchiveException.of(span.history.directory, e);
       }
     }
     return keys;
@@ -113,8 +113,8 @@ final class ChangeHashes implements AutoCloseable {
         out.close();
       }
     } catch (IOException e) {
-      throw ArchiveException.of(folder, e);
+      throw ArchiveException.of(directory, e);
     }
-    WorkFolder.remove(folder);
+    WorkDirectory.remove(directory);
   }
 }

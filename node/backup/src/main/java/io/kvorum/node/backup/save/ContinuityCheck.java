@@ -4,12 +4,12 @@ import static io.kvorum.node.backup.save.ChangeHashes.leaveSameKeys;
 
 import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.backup.ArchiveException.Reason;
-import io.kvorum.node.backup.WorkFolder;
+import io.kvorum.node.backup.WorkDirectory;
 import io.kvorum.node.backup.catalog.BackupChain;
 import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.backup.catalog.BackupName;
 import io.kvorum.node.backup.catalog.Catalog;
-import io.kvorum.node.backup.catalog.ClusterFolder;
+import io.kvorum.node.backup.catalog.ClusterDirectory;
 import io.kvorum.node.backup.destination.DestinationException;
 import io.kvorum.node.backup.restore.ChainTarget;
 import io.kvorum.node.backup.restore.Retrieval;
@@ -24,7 +24,7 @@ import java.util.function.Consumer;
 ///
 /// @param store the source of the snapshot, if it is running
 record ContinuityCheck(
-    Catalog catalog, Optional<LiveStore> store, WorkFolder work, Consumer<String> progress) {
+    Catalog catalog, Optional<LiveStore> store, WorkDirectory work, Consumer<String> progress) {
 
   boolean continues(Path snapshot, BackupManifest backup) {
     long revision = backup.contents().revision();
@@ -44,8 +44,8 @@ record ContinuityCheck(
       }
       // Later changes may overwrite a difference. But old volumes have an old hold, which shows it.
       // Only this timeline's hold is known to start before that difference.
-      ClusterFolder folder = catalog.folder();
-      long first = store.map(live -> live.holds(folder).get(folder.number())).orElse(0L);
+      ClusterDirectory directory = catalog.directory();
+      long first = store.map(live -> live.holds(directory).get(directory.number())).orElse(0L);
       long newest = full.contents().revision();
       return first > 0
           && first <= revision

@@ -1,7 +1,7 @@
 package io.kvorum.node.backup.save;
 
 import io.kvorum.node.backup.catalog.BackupManifest;
-import io.kvorum.node.backup.catalog.ClusterFolder;
+import io.kvorum.node.backup.catalog.ClusterDirectory;
 import io.kvorum.node.proto.archive.ChangesResponse;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -48,10 +48,10 @@ public interface LiveStore {
   /// Hashes the history up to a revision. Empty if the revision is compacted.
   Optional<KvHash> hash(long revision);
 
-  /// The first revision of each hold for a folder's cluster, by the number of its timeline.
-  Map<Integer, Long> holds(ClusterFolder folder);
+  /// The first revision of each hold for a directory's cluster, by the number of its timeline.
+  Map<Integer, Long> holds(ClusterDirectory directory);
 
   /// Places, moves or releases a timeline's hold, as `Archive.Hold` does, and releases those of the
   /// cluster's other timelines. It does nothing on etcd.
-  void hold(ClusterFolder folder, long firstRevision, long maxBytes);
+  void hold(ClusterDirectory directory, long firstRevision, long maxBytes);
 }

@@ -1,11 +1,11 @@
 package io.kvorum.node.backup.save;
 
-import io.kvorum.node.backup.WorkFolder;
+import io.kvorum.node.backup.WorkDirectory;
 import io.kvorum.node.backup.catalog.BackupDraft;
 import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.backup.catalog.BackupName;
 import io.kvorum.node.backup.catalog.Catalog;
-import io.kvorum.node.backup.catalog.ClusterFolder;
+import io.kvorum.node.backup.catalog.ClusterDirectory;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -24,16 +24,16 @@ public final class SurvivorCopy {
   /// @return the address of the copy
   public static String upload(
       Catalog catalog,
-      WorkFolder work,
+      WorkDirectory work,
       Path file,
       String sha256,
       Instant time,
       Consumer<String> progress) {
-    ClusterFolder folder = catalog.folder();
+    ClusterDirectory directory = catalog.directory();
     var labels = new BackupManifest.Labels("", "data-directory-" + sha256);
     Optional<BackupManifest> finished = catalog.finished(labels.id());
     if (finished.isPresent()) {
-      return folder.uri(finished.orElseThrow().backup().dataObject());
+      return directory.uri(finished.orElseThrow().backup().dataObject());
     }
     Optional<BackupManifest> newest = catalog.lastUpload().flatMap(catalog::manifestOrDraft);
     FullFile full = FullFile.read(file, Optional.empty());
@@ -43,12 +43,12 @@ public final class SurvivorCopy {
             .filter(manifest -> proof.continues(file, manifest))
             .map(manifest -> manifest.backup().chain())
             .orElse(BackupName.NO_CHAIN);
-    var origin = new BackupManifest.Origin(folder.clusterId(), "", "", 0, List.of(), null);
+    var origin = new BackupManifest.Origin(directory.clusterId(), "", "", 0, List.of(), null);
     BackupManifest copy =
         catalog.publish(
             new BackupDraft(
                 file, OptionalLong.of(chain), time, full.contents(), origin, labels, null, null),
             progress);
-    return folder.uri(copy.backup().dataObject());
+    return directory.uri(copy.backup().dataObject());
   }
 }

@@ -102,7 +102,7 @@ interface DestinationContract {
   }
 
   @Test
-  default void nameThatLeadsOutside_isRefused() {
+  default void nameThatLeadsOutside_isRejected() {
     for (String name : List.of("../other", "a/../../other", "/etc/passwd", "a//b", "")) {
       assertThatThrownBy(() -> destination().delete(name))
           .isInstanceOf(IllegalArgumentException.class)

@@ -22,7 +22,7 @@ final class DestinationsTest {
   }
 
   @Test
-  void addressThatIsMistyped_isNotTakenForAFolder() {
+  void addressThatIsMistyped_isNotTakenForADirectory() {
     for (String uri :
         List.of("", "s3://", "s3:/b", "S3://b", "s3://host:9000/b", "gs://b", "file://p/q")) {
       assertThatIllegalArgumentException()
@@ -35,13 +35,13 @@ final class DestinationsTest {
   void wrongOption_isNamed() {
     for (String url :
         List.of("minio:9000", "ftp://host", "https://", "http://a b", "http://h:99999")) {
-      refuses(new S3Options(url, "r", true, null, null), "is no S3 endpoint");
+      rejects(new S3Options(url, "r", true, null, null), "is no S3 endpoint");
     }
-    refuses(new S3Options(null, "eu west", true, null, null), "is no S3 region");
-    refuses(new S3Options(null, "r", true, Path.of("/absent.crt"), null), "/absent.crt");
+    rejects(new S3Options(null, "eu west", true, null, null), "is no S3 region");
+    rejects(new S3Options(null, "r", true, Path.of("/absent.crt"), null), "/absent.crt");
   }
 
-  private static void refuses(S3Options options, String message) {
+  private static void rejects(S3Options options, String message) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> Destinations.open("s3://b", options))
         .withMessageContaining(message);

@@ -11,7 +11,7 @@ import io.kvorum.testkit.Golden;
 import io.kvorum.testkit.Loopback;
 import io.kvorum.testkit.s3.S3Call;
 import io.kvorum.testkit.s3.S3Filter.ConditionalWrites;
-import io.kvorum.testkit.s3.S3Refusal;
+import io.kvorum.testkit.s3.S3Rejection;
 import io.kvorum.testkit.s3.S3Server;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -60,8 +60,8 @@ final class S3DestinationIT {
   /// Where the server keeps the objects of the running test.
   private Path objects;
 
-  S3DestinationIT(@TempDir Path folder) throws IOException {
-    server = new S3Server(folder);
+  S3DestinationIT(@TempDir Path directory) throws IOException {
+    server = new S3Server(directory);
     bucket = server.createBucket("backups");
     options = at(server.endpoint());
     destination = open("s3://backups", options);
@@ -69,11 +69,11 @@ final class S3DestinationIT {
   }
 
   @BeforeEach
-  void openAnEmptyFolder() throws IOException {
+  void openAnEmptyDirectory() throws IOException {
     server.filter().strict(false);
     server.filter().full(false);
     server.filter().fail(0, 0);
-    server.filter().refuse(_ -> Optional.empty());
+    server.filter().reject(_ -> Optional.empty());
     String prefix = "test" + tests.incrementAndGet();
     objects = Files.createDirectory(bucket.resolve(prefix));
     destination.close();
@@ -128,7 +128,7 @@ final class S3DestinationIT {
       Path file = objects.resolve("raced" + length);
       server
           .filter()
-          .refuse(call -> {
+          .reject(call -> {
             if (call.createsObject()) {
               write(file, "the other");
             }
@@ -150,7 +150,7 @@ final class S3DestinationIT {
       server.filter().fail(0, 0);
       server
           .filter()
-          .refuse(call -> {
+          .reject(call -> {
             if (call.has("partNumber")) {
               server.filter().fail(0.5, chosen);
             }
@@ -170,7 +170,7 @@ final class S3DestinationIT {
     server.filter().fail(0.5, 1);
     server
         .filter()
-        .refuse(call -> {
+        .reject(call -> {
           if (call.headers().containsKey("Range")) {
             write(objects.resolve("a"), "x".repeat(100_000));
           }
@@ -212,7 +212,7 @@ final class S3DestinationIT {
 
   @Test
   void abortUploads_removesOnlyOldUploads() {
-    refuse(call -> call.method().equals("DELETE"), new S3Refusal(500, "InternalError", ""));
+    reject(call -> call.method().equals("DELETE"), new S3Rejection(500, "InternalError", ""));
     var content = DestinationContract.failingAfter(S3Upload.partBytes(1), new IOException("lost"));
     assertThatThrownBy(() -> destination.create("killed", content))
         .isInstanceOf(UncheckedIOException.class);
@@ -257,7 +257,7 @@ final class S3DestinationIT {
 
   @Test
   void policyThatAllowsListingOnlyThePrefix_isEnough() {
-    refuse(S3Call::readsObject, new S3Refusal(403, "AccessDenied", "Access Denied"));
+    reject(S3Call::readsObject, new S3Rejection(403, "AccessDenied", "Access Denied"));
 
     assertThat(failure(() -> destination.read("a")).kind()).isEqualTo(Kind.MISSING);
     assertThat(create("a", new byte[1])).isTrue();
@@ -266,15 +266,15 @@ final class S3DestinationIT {
   }
 
   @Test
-  void ownCa_isTrustedOnlyWhenGiven(@TempDir Path folder) throws Exception {
-    var certificates = new Certificates(folder);
+  void ownCa_isTrustedOnlyWhenGiven(@TempDir Path directory) throws Exception {
+    var certificates = new Certificates(directory);
     certificates.authority("other");
     String url = server.serveTls(certificates);
 
-    try (var trusting = open("s3://backups/tls", trusting(url, folder.resolve("ca.crt")))) {
+    try (var trusting = open("s3://backups/tls", trusting(url, directory.resolve("ca.crt")))) {
       assertThat(trusting.create("a", new ByteArrayInputStream(new byte[1]))).isTrue();
     }
-    for (S3Options wrong : List.of(at(url), trusting(url, folder.resolve("other.crt")))) {
+    for (S3Options wrong : List.of(at(url), trusting(url, directory.resolve("other.crt")))) {
       assertThat(listing("s3://backups", wrong))
           .startsWith("ACCESS_DENIED")
           .contains("certificate is not trusted", "give the CA");
@@ -333,10 +333,10 @@ final class S3DestinationIT {
 
   /// MinIO answers after the head of a request, and closes the connection.
   @Test
-  void refusalBeforeTheBody_keepsTheStoresWords() throws IOException {
+  void rejectionBeforeTheBody_keepsTheStoresWords() throws IOException {
     try (var store = new ServerSocket(0, 10, InetAddress.ofLiteral("127.0.0.1"));
         var early = open("s3://b", at("http://127.0.0.1:" + store.getLocalPort()))) {
-      Thread.startVirtualThread(() -> refuseEarly(store));
+      Thread.startVirtualThread(() -> rejectEarly(store));
       var content = new ByteArrayInputStream(new byte[S3Upload.partBytes(1) - 1]);
 
       assertThat(describe(failure(() -> early.create("a", content))))
@@ -345,7 +345,7 @@ final class S3DestinationIT {
     }
   }
 
-  private static void refuseEarly(ServerSocket store) {
+  private static void rejectEarly(ServerSocket store) {
     while (!store.isClosed()) {
       try (Socket socket = store.accept()) {
         boolean put = socket.getInputStream().read() == 'P';
@@ -364,20 +364,20 @@ final class S3DestinationIT {
 
   /// A case is a method and a status, and then the store's code and message.
   @Test
-  void refusals_areExplained() throws Exception {
-    try (var refusing = open("s3://backups/p", options)) {
+  void rejections_areExplained() throws Exception {
+    try (var rejecting = open("s3://backups/p", options)) {
       Golden.script(
-          Path.of("src/test/resources/golden/s3-refusals.txt"),
+          Path.of("src/test/resources/golden/s3-rejections.txt"),
           test -> {
             String[] words = test.input().strip().split(" ", 2);
             int status = Integer.parseInt(test.args().getFirst());
-            refuse(
+            reject(
                 call -> call.method().equals(test.name()),
-                new S3Refusal(status, words[0], words[1]));
+                new S3Rejection(status, words[0], words[1]));
             try {
               return test.name().equals("DELETE")
-                  ? "deleted: " + refusing.delete("a")
-                  : "created: " + refusing.create("a", InputStream.nullInputStream());
+                  ? "deleted: " + rejecting.delete("a")
+                  : "created: " + rejecting.create("a", InputStream.nullInputStream());
             } catch (DestinationException e) {
               return describe(e).replace(server.endpoint(), "URL");
             }
@@ -389,15 +389,15 @@ final class S3DestinationIT {
     return destination.create(name, new ByteArrayInputStream(content));
   }
 
-  private void refuse(Predicate<S3Call> calls, S3Refusal refusal) {
-    server.filter().refuse(call -> calls.test(call) ? Optional.of(refusal) : Optional.empty());
+  private void reject(Predicate<S3Call> calls, S3Rejection rejection) {
+    server.filter().reject(call -> calls.test(call) ? Optional.of(rejection) : Optional.empty());
   }
 
   private List<S3Call> record() {
     var calls = new CopyOnWriteArrayList<S3Call>();
     server
         .filter()
-        .refuse(call -> {
+        .reject(call -> {
           calls.add(call);
           return Optional.empty();
         });

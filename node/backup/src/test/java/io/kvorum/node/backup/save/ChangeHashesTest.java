@@ -3,7 +3,7 @@ package io.kvorum.node.backup.save;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.backup.WorkFolder;
+import io.kvorum.node.backup.WorkDirectory;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -16,8 +16,8 @@ final class ChangeHashesTest {
   private static final int KEYS = 300;
 
   @Test
-  void missingKey_isFoundInAnyShare(@TempDir Path folder) {
-    try (WorkFolder work = WorkFolder.in(folder);
+  void missingKey_isFoundInAnyShare(@TempDir Path directory) {
+    try (WorkDirectory work = WorkDirectory.in(directory);
         var history = new ChangeHashes(work)) {
       for (int revision = 1; revision <= KEYS; revision++) {
         byte[] row = ByteBuffer.allocate(17).putLong(revision).put((byte) '_').array();

@@ -16,7 +16,7 @@ import java.util.Set;
 
 /// Undoes differences, in transactions that require each key to be as the diff has read it.
 ///
-/// A refused transaction is split in halves until the refusal belongs to one key. So one changed
+/// A rejected transaction is split in halves until the rejection belongs to one key. So one changed
 /// key or ended lease does not hold up the others, and neither do a server's lower limits.
 public final class Revert {
   /// etcd's default for `--max-txn-ops`.
@@ -93,7 +93,7 @@ public final class Revert {
       if (response.getSucceeded()) {
         return Optional.of(Disposition.REVERTED);
       }
-      return isSingle ? Optional.of(refused(differences.getFirst(), response)) : Optional.empty();
+      return isSingle ? Optional.of(rejected(differences.getFirst(), response)) : Optional.empty();
     } catch (ClientFailure failure) {
       boolean lacksLease = failure.type() == ErrorType.LEASE_NOT_FOUND;
       if (!lacksLease && !TOO_LARGE.contains(failure.type())) {
@@ -106,7 +106,7 @@ public final class Revert {
   }
 
   /// The key may be back already: after an earlier run, or a retry whose first answer was lost.
-  private static Disposition refused(KeyDifference difference, TxnResponse response) {
+  private static Disposition rejected(KeyDifference difference, TxnResponse response) {
     RangeResponse now = response.getResponses(0).getResponseRange();
     return difference.wasBefore(now.getKvsCount() == 0 ? null : now.getKvs(0))
         ? Disposition.REVERTED

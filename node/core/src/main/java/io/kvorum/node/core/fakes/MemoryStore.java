@@ -19,8 +19,8 @@ public final class MemoryStore implements KvStore {
   /// How many unflushed states are kept for a crash to choose from.
   private static final int MAX_CONTENTS = 64;
 
-  /// One of this many calls that must not wait is refused.
-  private static final int CALLS_PER_REFUSAL = 11;
+  /// One of this many calls that must not wait is rejected.
+  private static final int CALLS_PER_REJECTION = 11;
 
   /// The state after one batch. Spaces that were never written are absent.
   private record Content(Map<Space, SortedTree<byte[]>> spaces, long bytes) {
@@ -93,7 +93,7 @@ public final class MemoryStore implements KvStore {
 
   @Override
   public byte @Nullable [] getCached(Space space, byte[] key) {
-    maybeRefuse();
+    maybeReject();
     return latest().get(space, key);
   }
 
@@ -105,12 +105,12 @@ public final class MemoryStore implements KvStore {
 
   @Override
   public void writeAtOnce(Batch batch) {
-    maybeRefuse();
+    maybeReject();
     write(batch);
   }
 
-  private synchronized void maybeRefuse() {
-    if (++callsThatMustNotWait % CALLS_PER_REFUSAL == 0) {
+  private synchronized void maybeReject() {
+    if (++callsThatMustNotWait % CALLS_PER_REJECTION == 0) {
       throw new WouldWaitException();
     }
   }

@@ -40,7 +40,7 @@ public final class SimulatedDisk implements SegmentFiles {
   private final RandomGenerator random;
   private final TreeMap<String, Inode> names = new TreeMap<>();
   private final TreeMap<String, Inode> durableNames = new TreeMap<>();
-  private final ArrayList<FolderChange> changes = new ArrayList<>();
+  private final ArrayList<DirectoryChange> changes = new ArrayList<>();
   private int process;
   private long operationsUntilPowerLoss = NEVER;
   private long operationsUntilFailure = NEVER;
@@ -51,15 +51,15 @@ public final class SimulatedDisk implements SegmentFiles {
   }
 
   /// A directory change that may or may not survive.
-  private record FolderChange(@Nullable String from, @Nullable String to, Inode inode) {
+  private record DirectoryChange(@Nullable String from, @Nullable String to, Inode inode) {
 
     /// Applies the change, unless an earlier change that it depends on was lost.
-    void applyTo(Map<String, Inode> folder) {
-      if (from != null && !folder.remove(from, inode)) {
+    void applyTo(Map<String, Inode> directory) {
+      if (from != null && !directory.remove(from, inode)) {
         return;
       }
       if (to != null) {
-        folder.put(to, inode);
+        directory.put(to, inode);
       }
     }
   }
@@ -130,19 +130,19 @@ public final class SimulatedDisk implements SegmentFiles {
     double[] survivals = {0, 0.1, 0.5, 0.9, 1};
     double survival = survivals[random.nextInt(survivals.length)];
     boolean inOrder = random.nextBoolean();
-    TreeMap<String, Inode> folder = new TreeMap<>(durableNames);
-    for (FolderChange change : changes) {
+    TreeMap<String, Inode> directory = new TreeMap<>(durableNames);
+    for (DirectoryChange change : changes) {
       if (random.nextDouble() < survival) {
-        change.applyTo(folder);
+        change.applyTo(directory);
       } else if (inOrder) {
         break;
       }
     }
     changes.clear();
     names.clear();
-    names.putAll(folder);
+    names.putAll(directory);
     durableNames.clear();
-    durableNames.putAll(folder);
+    durableNames.putAll(directory);
     names.values().forEach(inode -> inode.losePower(random, survival));
   }
 
@@ -217,7 +217,7 @@ public final class SimulatedDisk implements SegmentFiles {
       throw new DiskFailedException("create", name, "it exists", new IllegalStateException());
     }
     var inode = new Inode();
-    change(new FolderChange(null, name, inode));
+    change(new DirectoryChange(null, name, inode));
     failOrLosePower("create", name);
     return new OpenFile(name, inode);
   }
@@ -233,7 +233,7 @@ public final class SimulatedDisk implements SegmentFiles {
     if (names.containsKey(name)) {
       throw new DiskFailedException("rename to", name, "it exists", new IllegalStateException());
     }
-    change(new FolderChange(open.name, name, open.inode));
+    change(new DirectoryChange(open.name, name, open.inode));
     open.name = name;
     failOrLosePower("rename to", name);
   }
@@ -241,11 +241,11 @@ public final class SimulatedDisk implements SegmentFiles {
   @Override
   public void remove(SegmentFile file) {
     var open = (OpenFile) file;
-    change(new FolderChange(open.name, null, open.inode));
+    change(new DirectoryChange(open.name, null, open.inode));
     failOrLosePower("remove", open.name);
   }
 
-  private void change(FolderChange change) {
+  private void change(DirectoryChange change) {
     change.applyTo(names);
     changes.add(change);
   }

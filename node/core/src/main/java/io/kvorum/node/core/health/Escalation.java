@@ -37,7 +37,7 @@ final class Escalation {
 
   private static final int MAX_RELAPSES = 3;
 
-  /// After this long in good health, falling sick is no relapse.
+  /// After this long in good health, becoming degraded is no relapse.
   private static final long RELAPSE_MILLIS = 600_000;
 
   /// Clients get this long to leave a member that makes no progress, before they lose their leases.
@@ -90,7 +90,7 @@ final class Escalation {
         : CONFIRM_SLOWDOWN_MILLIS;
   }
 
-  /// Moves a sick member. Every further step needs a finding of its own.
+  /// Moves a degraded member. Every further step needs a finding of its own.
   ///
   /// @param lingers whether the symptom of the evidence still shows, if only weakly
   void move(long nowMillis, Optional<Evidence> finding, boolean lingers) {

@@ -1,6 +1,6 @@
 package io.kvorum.node.core.health;
 
-/// Why a member counts as sick.
+/// Why a member counts as degraded.
 ///
 /// @param ownMillis the delay that this member measured
 /// @param peersMillis the worst such delay in the healthy majority; 0 for a partition

@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /// One member's judgement of its own health, relative to the other voters.
 ///
-/// It is sick only while it has evidence that the others are a healthy majority without it. Silence
-/// is no evidence. So nothing happens when all are slow, when the quorum is lost, or among peers
-/// that send no reports. `docs/develop/health.md` explains the rules.
+/// It is degraded only while it has evidence that the others are a healthy majority without it.
+/// Silence is no evidence. So nothing happens when all are slow, when the quorum is lost, or among
+/// peers that send no reports. `docs/develop/health.md` explains the rules.
 public final class Health {
   private static final long PERIOD_MILLIS = 1_000;
 
@@ -38,10 +38,11 @@ public final class Health {
   /// A shorter standstill may come from a lost quorum that the member has not noticed yet.
   private static final int STANDSTILL_PERIODS = RECENT_PERIODS + 2;
 
-  /// Peers may miss their leader for this long: during an election, or because it is the sick one.
+  /// Peers may miss their leader for this long: during an election, or because it is the degraded
+  /// one.
   private static final int ELECTION_PERIODS = 4;
 
-  /// A slowdown that begins this soon after a peer fell sick has probably come with its load.
+  /// A slowdown that begins this soon after a peer became degraded has probably come with its load.
   private static final int LOAD_MOVES_PERIODS = 30;
 
   /// That excuse runs out, because it may be wrong. Each time the next lasts four times as long.
@@ -118,12 +119,12 @@ public final class Health {
 
   /// What follows from a tick.
   ///
-  /// @param sick the members that should not lead
+  /// @param degraded the members that should not lead
   /// @param probesDisk whether to sync the log although there is nothing to write
   /// @param probesRead whether a read must show that the member is only idle
   public record Outcome(
       Verdict verdict,
-      List<MemberId> sick,
+      List<MemberId> degraded,
       Map<MemberId, Report> reports,
       boolean probesDisk,
       boolean probesRead) {}
@@ -143,7 +144,7 @@ public final class Health {
       return;
     }
     Report before = link.reportSince(NEVER);
-    if (report.sick() && before != null && !before.sick()) {
+    if (report.degraded() && before != null && !before.degraded()) {
       peerDegradedMillis = arrivalMillis;
     }
     link.receive(report, arrivalMillis);
@@ -173,7 +174,7 @@ public final class Health {
     escalation.countStandstill(tickMillis, situation.progressed());
     return new Outcome(
         escalation.verdict(STANDSTILL_PERIODS * periodMillis),
-        sickMembers(),
+        degradedMembers(),
         isVoter && (endsPeriod || isAlertReportDue()) ? report(readings, judged) : Map.of(),
         probes,
         escalation.standstillMillis() >= periodMillis);
@@ -255,7 +256,7 @@ public final class Health {
     };
   }
 
-  /// The delay of the best links that make a quorum, so that a sick peer does not raise it.
+  /// The delay of the best links that make a quorum, so that a degraded peer does not raise it.
   private long delayToQuorum(ToLongFunction<Window> statistic) {
     var delays = new ArrayList<Long>();
     delays.add(0L);
@@ -366,7 +367,7 @@ public final class Health {
   /// The peer must be far better in this symptom, and not make up for it with another.
   private static boolean isBetter(Report peer, Symptom symptom, long own, int ratio) {
     long limit = Math.min(own, STALL_MILLIS) / ratio;
-    return !peer.sick()
+    return !peer.degraded()
         && peer.delays().of(symptom) <= limit
         && peer.delays().worstSlowdown() < STEP_RATIO * limit
         && peer.delays().worstSlowdown() < STALL_MILLIS;
@@ -428,16 +429,16 @@ public final class Health {
 
   private Map<MemberId, Report> report(Readings readings, boolean judged) {
     reportedMillis = nowMillis;
-    boolean sick = escalation.evidence().isPresent();
-    int healthy = (sick ? 0 : 1) + count(FRESH_PERIODS, peer -> !peer.sick());
+    boolean degraded = escalation.evidence().isPresent();
+    int healthy = (degraded ? 0 : 1) + count(FRESH_PERIODS, peer -> !peer.degraded());
     var reports = new TreeMap<MemberId, Report>();
     links.forEach((peer, link) -> {
       Report theirs = link.reportSince(ago(FRESH_PERIODS));
-      int others = theirs == null || theirs.sick() ? healthy : healthy - 1;
+      int others = theirs == null || theirs.degraded() ? healthy : healthy - 1;
       reports.put(
           peer,
           new Report(
-              sick,
+              degraded,
               isAlert(),
               judged ? others : 0,
               delaysFor(peer),
@@ -460,16 +461,16 @@ public final class Health {
         Math.max(toLeader, delayToQuorum(Window::upperQuartile)));
   }
 
-  private List<MemberId> sickMembers() {
-    var sick = new ArrayList<MemberId>();
-    escalation.evidence().ifPresent(_ -> sick.add(self));
+  private List<MemberId> degradedMembers() {
+    var degraded = new ArrayList<MemberId>();
+    escalation.evidence().ifPresent(_ -> degraded.add(self));
     links.forEach((peer, link) -> {
       Report report = link.reportSince(ago(FRESH_PERIODS));
-      if (report != null && report.sick()) {
-        sick.add(peer);
+      if (report != null && report.degraded()) {
+        degraded.add(peer);
       }
     });
-    return sick;
+    return degraded;
   }
 
   private @Nullable Report leadersReport() {

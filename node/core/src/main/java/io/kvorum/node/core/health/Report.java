@@ -2,15 +2,15 @@ package io.kvorum.node.core.health;
 
 /// What a member tells one peer about its health.
 ///
-/// @param sick whether the sender is on the ladder
+/// @param degraded whether the sender is on the ladder
 /// @param alert whether it doubts a link, and asks for frequent reports
-/// @param healthyVoters the voters that it hears and that are not sick: with itself, without the
-///   receiver. 0 while it is starting
+/// @param healthyVoters the voters that it hears and that are not degraded: with itself, without
+///   the receiver. 0 while it is starting
 /// @param delays its delays in its worse periods
 /// @param syncMillis its latest sync
 /// @param peakMillicores the most CPU that it has ever got in a period
 public record Report(
-    boolean sick,
+    boolean degraded,
     boolean alert,
     int healthyVoters,
     Delays delays,

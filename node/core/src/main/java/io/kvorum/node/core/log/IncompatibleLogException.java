@@ -5,7 +5,7 @@ public final class IncompatibleLogException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
-  /// Why it is refused.
+  /// Why it is rejected.
   public enum Reason {
     /// It belongs to another member, or exists where none was expected.
     NOT_OURS,

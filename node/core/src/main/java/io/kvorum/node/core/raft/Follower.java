@@ -12,11 +12,11 @@ import java.util.Map;
 ///
 /// When its connection to the leader breaks, it suspects that the leader has died. A live leader
 /// ends the suspicion with its next message, within a heartbeat or two. If none arrives, the
-/// follower starts a pre-vote early; members that still hear the leader refuse it.
+/// follower starts a pre-vote early; members that still hear the leader reject it.
 final class Follower implements Role {
   private static final int NOT_SUSPECTED = -1;
 
-  /// How many election timeouts a sick member leaves to the others: enough for one split vote.
+  /// How many election timeouts a degraded member leaves to the others: enough for one split vote.
   private static final int YIELDED_ELECTIONS = 3;
 
   private final Raft raft;
@@ -66,7 +66,7 @@ final class Follower implements Role {
   }
 
   private boolean yieldsToOthers() {
-    return raft.isSick(raft.config.self())
+    return raft.isDegraded(raft.config.self())
         && electionElapsed < electionTimeout + YIELDED_ELECTIONS * raft.config.electionTicks();
   }
 
@@ -120,7 +120,7 @@ final class Follower implements Role {
   }
 
   /// Shortens the election timeout but keeps its random part. A live leader is heard before the
-  /// campaign; if its messages are lost, the members that hear it refuse their votes.
+  /// campaign; if its messages are lost, the members that hear it reject their votes.
   void shortenElectionTimeout() {
     if (leader.isNone()) {
       electionElapsed = Math.max(electionElapsed, raft.config.electionTicks() - silence());

@@ -33,7 +33,7 @@ final class Leader implements Role {
   private long losses;
   private MemberId transferTarget = MemberId.NONE;
   private int transferElapsed;
-  private int sickElapsed;
+  private int degradedElapsed;
 
   /// Whether something has happened that may allow messages to be sent.
   private boolean maySend = true;
@@ -133,15 +133,15 @@ final class Leader implements Role {
     }
   }
 
-  /// A leader with a stalled disk cannot apply entries, and a sick one slows all clients down. It
-  /// transfers its leadership, and steps down if that fails for an election timeout. Returns
+  /// A leader with a stalled disk cannot apply entries, and a degraded one slows all clients down.
+  /// It transfers its leadership, and steps down if that fails for an election timeout. Returns
   /// whether it stepped down.
   private boolean handOverIfUnfit() {
-    sickElapsed = raft.isSick(config.self()) ? sickElapsed + 1 : 0;
-    if ((sickElapsed == 0 && !raft.isStalled()) || raft.membership().voters().size() == 1) {
+    degradedElapsed = raft.isDegraded(config.self()) ? degradedElapsed + 1 : 0;
+    if ((degradedElapsed == 0 && !raft.isStalled()) || raft.membership().voters().size() == 1) {
       return false;
     }
-    if (sickElapsed > config.electionTicks()
+    if (degradedElapsed > config.electionTicks()
         || raft.unsyncedTicks() >= config.stallTicks() + config.electionTicks()) {
       raft.becomeFollower(raft.term(), MemberId.NONE);
       return true;
@@ -375,7 +375,7 @@ final class Leader implements Role {
     Peer best = null;
     for (Peer peer : peers) {
       boolean fit =
-          raft.membership().isVoter(peer.id) && peer.isRecentlyActive() && !raft.isSick(peer.id);
+          raft.membership().isVoter(peer.id) && peer.isRecentlyActive() && !raft.isDegraded(peer.id);
       if (fit
           && (best == null
               || peer.match() > best.match()

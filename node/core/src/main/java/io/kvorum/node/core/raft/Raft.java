@@ -31,7 +31,7 @@ public final class Raft {
   private Role role;
   private long ticks;
   private long lastReady;
-  private List<MemberId> sick = List.of();
+  private List<MemberId> degraded = List.of();
 
   /// The hard state last passed to the log stage.
   private HardState issuedHardState;
@@ -355,7 +355,7 @@ public final class Raft {
   }
 
   /// Transfers leadership to a voter, which receives all entries and then campaigns at once.
-  /// Proposals are refused until it leads or an election timeout has passed.
+  /// Proposals are rejected until it leads or an election timeout has passed.
   public TransferOutcome transferLeadership(MemberId target) {
     return role instanceof Leader leader
         ? leader.transferTo(target)
@@ -370,12 +370,12 @@ public final class Raft {
 
   /// Names the members that should not lead. They hand over, are no successors, and campaign late.
   /// They do campaign, because one of them may have the only complete log.
-  public void setSick(List<MemberId> members) {
-    sick = members;
+  public void setDegraded(List<MemberId> members) {
+    degraded = members;
   }
 
-  public boolean isSick(MemberId member) {
-    return sick.contains(member);
+  public boolean isDegraded(MemberId member) {
+    return degraded.contains(member);
   }
 
   /// Reports a broken connection or dropped messages. Step the connection's received messages
@@ -427,7 +427,7 @@ public final class Raft {
     log.checkOrder();
   }
 
-  /// Applies a committed membership change. If the state machine refuses a change, skip this call
+  /// Applies a committed membership change. If the state machine rejects a change, skip this call
   /// and only pass its index to [#applied].
   public Membership applyMembership(MembershipChange change) {
     setMembership(membership.after(change));

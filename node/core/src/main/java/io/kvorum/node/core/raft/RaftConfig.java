@@ -11,7 +11,7 @@ package io.kvorum.node.core.raft;
 /// @param maxInFlightBytes the limit for entries in flight to one follower, and thus for what a
 ///   follower with a slow disk holds in memory
 /// @param maxUnsettledBytes the limit for a leader's entries that are not yet both committed and on
-///   its disk; beyond it, proposals are refused
+///   its disk; beyond it, proposals are rejected
 /// @param maxApplyingBytes the limit for entries that are handed out and not yet applied
 /// @param cacheBytes how much of the synced log stays in memory for slow followers
 /// @param maxReadiesInFlight the most Readies in the log stage

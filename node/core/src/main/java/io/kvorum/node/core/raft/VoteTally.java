@@ -14,15 +14,15 @@ final class VoteTally {
 
   private final Membership membership;
   private final List<MemberId> granted = new ArrayList<>();
-  private final List<MemberId> refused = new ArrayList<>();
+  private final List<MemberId> rejected = new ArrayList<>();
 
   VoteTally(Membership membership) {
     this.membership = membership;
   }
 
   Result count(MemberId voter, boolean grants) {
-    if (membership.isVoter(voter) && !granted.contains(voter) && !refused.contains(voter)) {
-      (grants ? granted : refused).add(voter);
+    if (membership.isVoter(voter) && !granted.contains(voter) && !rejected.contains(voter)) {
+      (grants ? granted : rejected).add(voter);
     }
     return result();
   }
@@ -31,7 +31,7 @@ final class VoteTally {
     if (granted.size() >= membership.quorum()) {
       return Result.WON;
     }
-    int canStillGrant = membership.voters().size() - refused.size();
+    int canStillGrant = membership.voters().size() - rejected.size();
     return canStillGrant < membership.quorum() ? Result.LOST : Result.OPEN;
   }
 }

@@ -17,16 +17,16 @@ public sealed interface Answer {
   record LeadershipMoved() implements Answer {}
 
   /// The request had no effect, or its effect is unknown.
-  sealed interface Refused extends Answer {}
+  sealed interface Rejected extends Answer {}
 
   /// Not proposed, because too many requests are pending.
-  record TooManyRequests() implements Refused {}
+  record TooManyRequests() implements Rejected {}
 
   /// Not proposed, because there was no leader before the deadline.
-  record NeverProposed() implements Refused {}
+  record NeverProposed() implements Rejected {}
 
   /// The deadline passed; it may still take effect.
-  record TimedOut(Cause cause) implements Refused {}
+  record TimedOut(Cause cause) implements Rejected {}
 
   /// The likely cause of a timeout.
   enum Cause {
@@ -38,17 +38,17 @@ public sealed interface Answer {
   }
 
   /// This member is not the leader, or not in the requested term.
-  record NotLeader() implements Refused {}
+  record NotLeader() implements Rejected {}
 
   /// The target cannot become the leader.
-  record BadTransferee() implements Refused {}
+  record BadTransferee() implements Rejected {}
 
   /// The target did not become the leader before the deadline.
-  record TransferTimedOut() implements Refused {}
+  record TransferTimedOut() implements Rejected {}
 
   /// The membership change is against the rules.
-  record MembershipRefused(MembershipRefusal reason) implements Refused {}
+  record MembershipRejected(MembershipRejection reason) implements Rejected {}
 
   /// This member is stopping.
-  record Stopped() implements Refused {}
+  record Stopped() implements Rejected {}
 }

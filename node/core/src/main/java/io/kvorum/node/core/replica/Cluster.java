@@ -55,7 +55,7 @@ public record Cluster(
     }
 
     /// It has no effect.
-    record Refused(MembershipRefusal reason) implements Change {}
+    record Rejected(MembershipRejection reason) implements Change {}
   }
 
   /// Applies a membership request. The result depends only on the log, so every member gets the
@@ -63,9 +63,9 @@ public record Cluster(
   ///
   /// @param maxLearners the proposer's limit, which is stored in the entry
   public Change apply(MembershipRequest request, int maxLearners) {
-    Optional<MembershipRefusal> refusal = refusal(request, maxLearners);
-    if (refusal.isPresent()) {
-      return new Change.Refused(refusal.get());
+    Optional<MembershipRejection> rejection = rejection(request, maxLearners);
+    if (rejection.isPresent()) {
+      return new Change.Rejected(rejection.get());
     }
     return switch (request) {
       case MembershipRequest.Add(MemberId id, List<String> urls, boolean learner) ->
@@ -78,20 +78,20 @@ public record Cluster(
   }
 
   /// Why the request contradicts this cluster, if it does.
-  public Optional<MembershipRefusal> refusal(MembershipRequest request, int maxLearners) {
+  public Optional<MembershipRejection> rejection(MembershipRequest request, int maxLearners) {
     MemberId id = request.member();
     return switch (request) {
       case MembershipRequest.Add _ when id.isNone() -> notFound();
-      case MembershipRequest.Add add -> refusalOf(add, maxLearners);
+      case MembershipRequest.Add add -> rejectionOf(add, maxLearners);
       case MembershipRequest.Promote _ when !members.containsKey(id) -> notFound();
       case MembershipRequest.Promote _ when !member(id).learner() ->
-          Optional.of(MembershipRefusal.NOT_LEARNER);
+          Optional.of(MembershipRejection.NOT_LEARNER);
       case MembershipRequest.Remove _ when !members.containsKey(id) -> notFound();
       case MembershipRequest.Remove _ when isVoter(id) && voters().size() == 1 ->
-          Optional.of(MembershipRefusal.NOT_ENOUGH_STARTED);
+          Optional.of(MembershipRejection.NOT_ENOUGH_STARTED);
       case MembershipRequest.UpdatePeerUrls _ when !members.containsKey(id) -> notFound();
       case MembershipRequest.UpdatePeerUrls update when isTaken(update.peerUrls(), id) ->
-          Optional.of(MembershipRefusal.PEER_URL_EXISTS);
+          Optional.of(MembershipRejection.PEER_URL_EXISTS);
       case MembershipRequest.Promote _,
           MembershipRequest.Remove _,
           MembershipRequest.UpdatePeerUrls _ ->
@@ -99,23 +99,23 @@ public record Cluster(
     };
   }
 
-  private Optional<MembershipRefusal> refusalOf(MembershipRequest.Add add, int maxLearners) {
+  private Optional<MembershipRejection> rejectionOf(MembershipRequest.Add add, int maxLearners) {
     if (removed.contains(add.member())) {
       return notFound();
     }
     if (members.containsKey(add.member())) {
-      return Optional.of(MembershipRefusal.MEMBER_EXISTS);
+      return Optional.of(MembershipRejection.MEMBER_EXISTS);
     }
     if (isTaken(add.peerUrls(), add.member())) {
-      return Optional.of(MembershipRefusal.PEER_URL_EXISTS);
+      return Optional.of(MembershipRejection.PEER_URL_EXISTS);
     }
     return add.learner() && learners() >= maxLearners
-        ? Optional.of(MembershipRefusal.TOO_MANY_LEARNERS)
+        ? Optional.of(MembershipRejection.TOO_MANY_LEARNERS)
         : Optional.empty();
   }
 
-  private static Optional<MembershipRefusal> notFound() {
-    return Optional.of(MembershipRefusal.MEMBER_NOT_FOUND);
+  private static Optional<MembershipRejection> notFound() {
+    return Optional.of(MembershipRejection.MEMBER_NOT_FOUND);
   }
 
   private boolean isTaken(List<String> urls, MemberId by) {

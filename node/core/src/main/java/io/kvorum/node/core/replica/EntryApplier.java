@@ -158,8 +158,8 @@ public final class EntryApplier {
       }
       telling = true;
       return switch (cluster.apply(asked.request(), asked.maxLearners())) {
-        case Cluster.Change.Refused(MembershipRefusal reason) -> {
-          answers.put(entry.index(), new Answer.MembershipRefused(reason));
+        case Cluster.Change.Rejected(MembershipRejection reason) -> {
+          answers.put(entry.index(), new Answer.MembershipRejected(reason));
           yield List.of();
         }
         case Cluster.Change.Accepted(Cluster after, List<RecordChange> records) -> {

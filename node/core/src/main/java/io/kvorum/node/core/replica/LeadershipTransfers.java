@@ -22,7 +22,7 @@ final class LeadershipTransfers {
   }
 
   void start(Request.MoveLeadership move, long deadline) {
-    if (raft.isLeader() && raft.isSick(move.target())) {
+    if (raft.isLeader() && raft.isDegraded(move.target())) {
       answers.answer(move.caller(), new Answer.BadTransferee());
       return;
     }

@@ -19,24 +19,24 @@ final class MembershipAdmission {
     this.contacts = contacts;
   }
 
-  Optional<MembershipRefusal> refusal(MembershipRequest request, Cluster cluster, long tick) {
+  Optional<MembershipRejection> rejection(MembershipRequest request, Cluster cluster, long tick) {
     if (request instanceof MembershipRequest.Promote promote) {
-      Optional<MembershipRefusal> refusal = promotionRefusal(promote, cluster);
-      if (refusal.isPresent()) {
-        return refusal;
+      Optional<MembershipRejection> rejection = promotionRejection(promote, cluster);
+      if (rejection.isPresent()) {
+        return rejection;
       }
     }
     return config.strictReconfiguration()
-        ? new ReconfigurationRules(cluster, config.self(), healthyContacts(tick)).refusal(request)
+        ? new ReconfigurationRules(cluster, config.self(), healthyContacts(tick)).rejection(request)
         : Optional.empty();
   }
 
-  private Optional<MembershipRefusal> promotionRefusal(
+  private Optional<MembershipRejection> promotionRejection(
       MembershipRequest.Promote promote, Cluster cluster) {
     if (!raft.isLeader()) {
-      return Optional.of(MembershipRefusal.NOT_LEADER);
+      return Optional.of(MembershipRejection.NOT_LEADER);
     }
-    Optional<MembershipRefusal> unfit = cluster.refusal(promote, config.maxLearners());
+    Optional<MembershipRejection> unfit = cluster.rejection(promote, config.maxLearners());
     if (unfit.isPresent()) {
       return unfit;
     }
@@ -45,7 +45,7 @@ final class MembershipAdmission {
         status.peers().stream()
             .filter(peer -> peer.id().equals(promote.member()))
             .anyMatch(peer -> ReconfigurationRules.isReady(peer.match(), status.syncedIndex()));
-    return ready ? Optional.empty() : Optional.of(MembershipRefusal.LEARNER_NOT_READY);
+    return ready ? Optional.empty() : Optional.of(MembershipRejection.LEARNER_NOT_READY);
   }
 
   private ReconfigurationRules.Contacts healthyContacts(long tick) {

@@ -33,8 +33,8 @@ public sealed interface PeerMessage {
   /// requests, so they may be resent. A duplicate or late reply does not apply to a later message.
   record NotProposed(long sequence, List<Long> requestIds) implements PeerMessage {}
 
-  /// The leader refuses a forwarded membership change as invalid.
-  record ChangeRejected(long requestId, MembershipRefusal reason) implements PeerMessage {}
+  /// The leader rejects a forwarded membership change as invalid.
+  record ChangeRejected(long requestId, MembershipRejection reason) implements PeerMessage {}
 
   /// The snapshot that the leader offered could not be fetched.
   record SnapshotFailed() implements PeerMessage {}

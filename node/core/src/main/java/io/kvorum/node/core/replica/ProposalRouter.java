@@ -64,7 +64,7 @@ final class ProposalRouter {
     } else {
       returnForwarded(proposals.commands());
       returnForwarded(proposals.changes());
-      refuseLeaderOnly(proposals.commands());
+      rejectLeaderOnly(proposals.commands());
       MemberId leader = leadership.leader();
       if (!leader.isNone() && !leader.equals(config.self()) && contacts.isConnected(leader)) {
         forwardCommands(leader, leadership.term());
@@ -101,7 +101,7 @@ final class ProposalRouter {
       }
       if (waiting.onlyInTerm != 0 && !leadsIn(waiting.onlyInTerm)) {
         queue.removeFirst();
-        refuseNotLeader(waiting);
+        rejectNotLeader(waiting);
         continue;
       }
       bytes += waiting.data.length;
@@ -119,22 +119,22 @@ final class ProposalRouter {
     return raft.isLeader() && raft.term() == term;
   }
 
-  /// Refuses a proposal that is bound to a term this member does not lead. A peer needs no reply:
+  /// Rejects a proposal that is bound to a term this member does not lead. A peer needs no reply:
   /// it notices the new term and resends.
-  private void refuseNotLeader(Waiting waiting) {
+  private void rejectNotLeader(Waiting waiting) {
     Caller caller = proposals.take(waiting.id);
     if (caller != null) {
       answers.answer(caller, new Answer.NotLeader());
     }
   }
 
-  private void refuseLeaderOnly(ArrayDeque<Waiting> queue) {
+  private void rejectLeaderOnly(ArrayDeque<Waiting> queue) {
     Iterator<Waiting> all = queue.iterator();
     while (all.hasNext()) {
       Waiting waiting = all.next();
       if (waiting.onlyInTerm != 0) {
         all.remove();
-        refuseNotLeader(waiting);
+        rejectNotLeader(waiting);
       }
     }
   }
@@ -146,7 +146,7 @@ final class ProposalRouter {
       if (!waiting.done && (waiting.onlyInTerm == 0 || leadsIn(waiting.onlyInTerm))) {
         switch (raft.proposeMembership(MembershipChange.decode(waiting.data))) {
           case ProposeOutcome.Accepted _ -> waiting.proposed(raft.term(), 0);
-          case ProposeOutcome.Unfit _ -> refuseInvalidChange(waiting, cluster);
+          case ProposeOutcome.Unfit _ -> rejectInvalidChange(waiting, cluster);
           case ProposeOutcome.ChangePending _,
               ProposeOutcome.NotLeader _,
               ProposeOutcome.TooManyRequests _,
@@ -159,22 +159,22 @@ final class ProposalRouter {
     }
   }
 
-  private void refuseInvalidChange(Waiting waiting, Cluster cluster) {
-    MembershipRefusal reason =
+  private void rejectInvalidChange(Waiting waiting, Cluster cluster) {
+    MembershipRejection reason =
         Optional.ofNullable(waiting.change)
-            .flatMap(change -> cluster.refusal(change, config.maxLearners()))
-            .orElse(MembershipRefusal.MEMBER_NOT_FOUND);
+            .flatMap(change -> cluster.rejection(change, config.maxLearners()))
+            .orElse(MembershipRejection.MEMBER_NOT_FOUND);
     switch (waiting.origin) {
-      case Origin.Local _ -> changeRefused(waiting.id, reason);
+      case Origin.Local _ -> changeRejected(waiting.id, reason);
       case Origin.Peer(MemberId from, long _) ->
           outbox.send(from, new PeerMessage.ChangeRejected(waiting.id, reason));
     }
   }
 
-  void changeRefused(long requestId, MembershipRefusal reason) {
+  void changeRejected(long requestId, MembershipRejection reason) {
     Caller caller = proposals.take(requestId);
     if (caller != null) {
-      answers.answer(caller, new Answer.MembershipRefused(reason));
+      answers.answer(caller, new Answer.MembershipRejected(reason));
     }
   }
 

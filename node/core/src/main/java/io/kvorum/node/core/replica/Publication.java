@@ -45,7 +45,7 @@ final class Publication {
   /// Handles a step's answer. A step that failed is retried.
   void ended(Answer answer, Cluster cluster) {
     if (state == State.UNDER_WAY) {
-      boolean stands = isRecorded(cluster) && !(answer instanceof Answer.Refused);
+      boolean stands = isRecorded(cluster) && !(answer instanceof Answer.Rejected);
       state = stands ? State.STANDS : State.DUE;
     }
   }

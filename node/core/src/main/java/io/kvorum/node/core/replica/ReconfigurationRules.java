@@ -4,7 +4,7 @@ import io.kvorum.node.core.raft.MemberId;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/// The strict reconfiguration check: refuses membership changes that could cost the cluster its
+/// The strict reconfiguration check: rejects membership changes that could cost the cluster its
 /// quorum.
 ///
 /// A change must leave a quorum of *started* members, which have published themselves at least
@@ -31,7 +31,7 @@ final class ReconfigurationRules {
   }
 
   /// Why the request is too dangerous now, if it is.
-  Optional<MembershipRefusal> refusal(MembershipRequest request) {
+  Optional<MembershipRejection> rejection(MembershipRequest request) {
     return switch (request) {
       case MembershipRequest.Add add -> adding(add);
       case MembershipRequest.Promote promote -> promoting(promote.member());
@@ -42,39 +42,39 @@ final class ReconfigurationRules {
 
   /// Adding a learner does not change the quorum, so it is always allowed. (etcd checks learners
   /// like voters.)
-  private Optional<MembershipRefusal> adding(MembershipRequest.Add add) {
+  private Optional<MembershipRejection> adding(MembershipRequest.Add add) {
     int voters = cluster.voters().size();
     if (add.learner() || voters == 1) {
       return Optional.empty();
     }
     int quorumAfter = quorum(voters + 1);
     if (started(_ -> true) < quorumAfter) {
-      return Optional.of(MembershipRefusal.NOT_ENOUGH_STARTED);
+      return Optional.of(MembershipRejection.NOT_ENOUGH_STARTED);
     }
-    return inContact() < quorumAfter ? Optional.of(MembershipRefusal.UNHEALTHY) : Optional.empty();
+    return inContact() < quorumAfter ? Optional.of(MembershipRejection.UNHEALTHY) : Optional.empty();
   }
 
   /// The learner counts as started: it follows the leader's log.
-  private Optional<MembershipRefusal> promoting(MemberId learner) {
+  private Optional<MembershipRejection> promoting(MemberId learner) {
     int startedAfter = started(id -> !id.equals(learner)) + 1;
     return startedAfter < quorum(cluster.voters().size() + 1)
-        ? Optional.of(MembershipRefusal.NOT_ENOUGH_STARTED)
+        ? Optional.of(MembershipRejection.NOT_ENOUGH_STARTED)
         : Optional.empty();
   }
 
-  private Optional<MembershipRefusal> removing(MemberId leaving) {
+  private Optional<MembershipRejection> removing(MemberId leaving) {
     if (cluster.isLearner(leaving) || cluster.maybeMember(leaving).isEmpty()) {
       return Optional.empty();
     }
     int voters = cluster.voters().size();
     if (started(id -> !id.equals(leaving)) < quorum(voters - 1)) {
-      return Optional.of(MembershipRefusal.NOT_ENOUGH_STARTED);
+      return Optional.of(MembershipRejection.NOT_ENOUGH_STARTED);
     }
     if (!leaving.equals(self) && contacts.down(leaving)) {
       return Optional.empty();
     }
     return inContact() - 1 < 1 + (voters - 1) / 2
-        ? Optional.of(MembershipRefusal.UNHEALTHY)
+        ? Optional.of(MembershipRejection.UNHEALTHY)
         : Optional.empty();
   }
 

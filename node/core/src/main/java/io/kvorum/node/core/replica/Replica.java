@@ -211,9 +211,9 @@ public final class Replica {
   }
 
   private void changeMembership(Request.ChangeMembership change) {
-    Optional<MembershipRefusal> refusal = admission.refusal(change.what(), cluster, tick);
-    if (refusal.isPresent()) {
-      answer(change.caller(), new Answer.MembershipRefused(refusal.get()));
+    Optional<MembershipRejection> rejection = admission.rejection(change.what(), cluster, tick);
+    if (rejection.isPresent()) {
+      answer(change.caller(), new Answer.MembershipRejected(rejection.get()));
     } else if (isFull()) {
       answer(change.caller(), new Answer.TooManyRequests());
     } else {
@@ -251,8 +251,8 @@ public final class Replica {
       case PeerMessage.ForwardMembership forward -> router.forwarded(from, forward, tick);
       case PeerMessage.NotProposed(long sequence, List<Long> requestIds) ->
           requestIds.reversed().forEach(id -> proposals.again(id, sequence));
-      case PeerMessage.ChangeRejected(long requestId, MembershipRefusal reason) ->
-          router.changeRefused(requestId, reason);
+      case PeerMessage.ChangeRejected(long requestId, MembershipRejection reason) ->
+          router.changeRejected(requestId, reason);
       case PeerMessage.SnapshotFailed _ -> raft.snapshotReport(from, false);
     }
   }
@@ -415,7 +415,7 @@ public final class Replica {
     inContact = false;
     progressed = false;
     outcome.reports().forEach(outbox::report);
-    raft.setSick(outcome.sick());
+    raft.setDegraded(outcome.degraded());
     if (outcome.probesDisk()) {
       stages.log(new LogWork.Probe());
     }
@@ -530,7 +530,7 @@ public final class Replica {
     }
   }
 
-  /// Refuses all further requests, and answers the pending ones with `Stopped`.
+  /// Rejects all further requests, and answers the pending ones with `Stopped`.
   public void stop() {
     stopped = true;
     answerAll(proposals.takeAll(), new Answer.Stopped());
@@ -741,8 +741,8 @@ public final class Replica {
     var removal = new MembershipRequest.Remove(member);
     return (member.equals(config.self()) || contacts.isConnected(member))
         && !leadership.leader().isNone()
-        && cluster.refusal(removal, config.maxLearners()).isEmpty()
-        && admission.refusal(removal, cluster, tick).isEmpty();
+        && cluster.rejection(removal, config.maxLearners()).isEmpty()
+        && admission.rejection(removal, cluster, tick).isEmpty();
   }
 
   public Leadership leadership() {

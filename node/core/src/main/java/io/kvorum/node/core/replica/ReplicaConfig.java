@@ -13,9 +13,9 @@ import io.kvorum.node.core.raft.MemberId;
 /// @param maxPendingRequests the most pending requests
 /// @param maxPendingBytes the limit for their total size
 /// @param maxUnapplied entries that may be committed and not yet applied before requests are
-///   refused
+///   rejected
 /// @param maxLearners learners the cluster may have
-/// @param strictReconfiguration whether dangerous membership changes are refused
+/// @param strictReconfiguration whether dangerous membership changes are rejected
 /// @param catchUpEntries entries kept in the log before the applied index, for slow followers
 /// @param busyAppends a leader that sends this many appends in a tick lets commits wait for the
 ///   next append

@@ -69,7 +69,7 @@ final class HealthTest {
   }
 
   @Test
-  void sickMember_servesAgainWhenAPeerDies() {
+  void degradedMember_servesAgainWhenAPeerDies() {
     degrade(third);
     running.remove(second);
     assertThat(secondsUntil(third, Step.HEALTHY)).isLessThanOrEqualTo(5);
@@ -77,7 +77,7 @@ final class HealthTest {
   }
 
   @Test
-  void sickMember_servesAgainWhenAPeerIsAsSlow() {
+  void degradedMember_servesAgainWhenAPeerIsAsSlow() {
     degrade(third);
     second.syncMillis = 300;
     assertThat(secondsUntil(third, Step.HEALTHY)).isLessThanOrEqualTo(5);
@@ -112,7 +112,7 @@ final class HealthTest {
   }
 
   @Test
-  void memberAtACpuLimit_isSickOnlyIfItsPeersCanGetMore() {
+  void memberAtACpuLimit_isDegradedOnlyIfItsPeersCanGetMore() {
     third.lateMillis = 90;
     third.syncMillis = 90;
     assertStaysHealthy(third);
@@ -235,7 +235,7 @@ final class HealthTest {
   }
 
   @Test
-  void sickMember_isStuckAfterAMinuteOfTicksWithoutProgress() {
+  void degradedMember_isStuckAfterAMinuteOfTicksWithoutProgress() {
     degrade(third);
     Seeds.forEach(
         20,
@@ -252,7 +252,7 @@ final class HealthTest {
   }
 
   @Test
-  void pauses_doNotMakeASickMemberStuck() {
+  void pauses_doNotMakeADegradedMemberStuck() {
     degrade(third);
     for (int i = 0; i < 120; i++) {
       now += 1_000;

@@ -69,7 +69,7 @@ public final class AnyCommands {
   }
 
   /// A member of a newer version ends older ones, as it should; and behind an alarm all else is
-  /// refused, so there are few.
+  /// rejected, so there are few.
   private boolean isWanted(Command command) {
     return switch (command) {
       case Command.MemberAttributes attributes ->

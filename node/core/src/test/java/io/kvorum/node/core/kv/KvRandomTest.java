@@ -171,7 +171,7 @@ final class KvRandomTest {
     old.close();
   }
 
-  /// Applies as a member does: at once if possible. A refused attempt must leave no trace.
+  /// Applies as a member does: at once if possible. A rejected attempt must leave no trace.
   private static Applied apply(KvStateMachine kv, List<Committed> batch) {
     try {
       return kv.applyAtOnce(batch);

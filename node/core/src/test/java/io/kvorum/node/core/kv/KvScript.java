@@ -10,7 +10,7 @@ import io.kvorum.node.core.kv.auth.AuthRole;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.AuthCommand;
-import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.AuthRejection;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.CommandCheck;
@@ -138,11 +138,11 @@ public final class KvScript implements Golden.Interpreter {
   private String txn(String input) {
     Command.Txn txn = new TxnText(input).parse(0);
     if (txn.isReadOnly()) {
-      AuthRefusal reason = Access.of(view.accounts(), identity()).readOnly(txn);
+      AuthRejection reason = Access.of(view.accounts(), identity()).readOnly(txn);
       if (reason != null) {
         return show(new Outcome.Unauthorized(reason));
       }
-      return CommandCheck.refusal(txn, MAX_TXN_OPERATIONS)
+      return CommandCheck.rejection(txn, MAX_TXN_OPERATIONS)
           .map(KvScript::show)
           .orElseGet(() -> show(view.txn(txn, counts, ResponseBudget.ENDLESS)));
     }
@@ -176,12 +176,12 @@ public final class KvScript implements Golden.Interpreter {
   }
 
   private Outcome range(RangeQuery query) {
-    AuthRefusal reason = Access.of(view.accounts(), identity()).query(query);
+    AuthRejection reason = Access.of(view.accounts(), identity()).query(query);
     if (reason != null) {
       return new Outcome.Unauthorized(reason);
     }
-    return CommandCheck.refusal(query)
-        .<Outcome>map(refusal -> refusal)
+    return CommandCheck.rejection(query)
+        .<Outcome>map(rejection -> rejection)
         .orElseGet(() -> view.range(query, counts));
   }
 
@@ -189,9 +189,9 @@ public final class KvScript implements Golden.Interpreter {
     var shown = new ArrayList<String>();
     var entries = new ArrayList<Committed>();
     for (Command command : commands) {
-      var refusal = CommandCheck.refusal(command, MAX_TXN_OPERATIONS);
-      if (refusal.isPresent()) {
-        shown.add(show(refusal.get()));
+      var rejection = CommandCheck.rejection(command, MAX_TXN_OPERATIONS);
+      if (rejection.isPresent()) {
+        shown.add(show(rejection.get()));
         continue;
       }
       Command proposed = as.equals("nobody") ? command : new Command.OnBehalf(identity(), command);
@@ -503,7 +503,7 @@ public final class KvScript implements Golden.Interpreter {
 
   static String show(Outcome outcome) {
     return switch (outcome) {
-      case Outcome.Failure failure -> "refused: " + failure;
+      case Outcome.Failure failure -> "rejected: " + failure;
       case Outcome.Ranged(long revision, RangeResult result) ->
           "revision " + revision + ": " + show(result);
       case Outcome.PutDone(long revision, KeyValue previous) ->

@@ -40,7 +40,7 @@ final class KvTest {
   }
 
   @Test
-  void apply_skipsWhatIsApplied_andRefusesGaps() {
+  void apply_skipsWhatIsApplied_andRejectsGaps() {
     kv.apply(List.of(put(1, "a"), put(2, "b")));
     Applied applied = kv.apply(List.of(put(1, "a"), put(2, "b"), put(3, "c")));
     assertThat(applied.outcomes())
@@ -78,7 +78,7 @@ final class KvTest {
   }
 
   @Test
-  void entryOfALaterFormat_isRefusedUnread_untilTheFeatureLevelIsThere() {
+  void entryOfALaterFormat_isRejectedUnread_untilTheFeatureLevelIsThere() {
     byte[] later = CommandCodec.encode(1, new Command.Compact(1));
     later[0] = 3;
     later[9] = (byte) 200;

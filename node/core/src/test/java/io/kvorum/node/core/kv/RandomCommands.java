@@ -28,7 +28,7 @@ public final class RandomCommands {
   public Command next(long revision) {
     while (true) {
       Command command = any(revision);
-      if (CommandCheck.refusal(command, MAX_TXN_OPERATIONS).isEmpty()) {
+      if (CommandCheck.rejection(command, MAX_TXN_OPERATIONS).isEmpty()) {
         return command;
       }
     }

@@ -77,8 +77,8 @@ class LogCrashTest {
   }
 
   @Test
-  void notSyncingTheFolderIsFound() {
-    assertFound("not syncing the folder", seed -> seed.over(IgnoringFolderSyncs::new));
+  void notSyncingTheDirectoryIsFound() {
+    assertFound("not syncing the directory", seed -> seed.over(IgnoringDirectorySyncs::new));
   }
 
   private static void assertFound(String fault, UnaryOperator<LogScenario> planted) {
@@ -139,8 +139,8 @@ class LogCrashTest {
     }
   }
 
-  private static final class IgnoringFolderSyncs extends Delegating {
-    IgnoringFolderSyncs(SegmentFiles files) {
+  private static final class IgnoringDirectorySyncs extends Delegating {
+    IgnoringDirectorySyncs(SegmentFiles files) {
       super(files);
     }
 

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 ///   followed by that. `cut n`, `cut n->m`, `heal`: links that lose everything.
 /// - `hold-sync n`, `sync n [ready]`, `release-sync n`: the log stage; else it syncs at once.
 /// - `hold-apply n`, `apply n`: the apply stage, likewise.
-/// - `sick n m`: n holds m to be sick. `hand-over n`: a transfer to the best successor.
+/// - `degraded n m`: n holds m to be degraded. `hand-over n`: a transfer to the best successor.
 /// - `compact n index`, `crash n`, `start n`, `stop n`.
 /// - `status n`, `log n`: what stands. `quiet`, `loud`: whether commands show what they cause.
 final class Interaction implements Golden.Interpreter {

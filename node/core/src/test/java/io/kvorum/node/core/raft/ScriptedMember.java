@@ -108,7 +108,7 @@ final class ScriptedMember {
       case "read" -> outcome(raft.readIndex(Long.parseLong(args.get(1))));
       case "transfer" -> outcome(raft.transferLeadership(Interaction.id(args, 1)));
       case "hand-over" -> outcome(raft.transferLeadership(raft.bestSuccessor().orElseThrow()));
-      case "sick" -> raft.setSick(List.of(Interaction.id(args, 1)));
+      case "degraded" -> raft.setDegraded(List.of(Interaction.id(args, 1)));
       case "unreachable" -> raft.peerUnreachable(Interaction.id(args, 1));
       case "snapshot-report" ->
           raft.snapshotReport(Interaction.id(args, 1), args.get(2).equals("ok"));

@@ -34,7 +34,7 @@ final class Transcript {
   }
 
   private static String granted(boolean granted) {
-    return granted ? "granted" : "refused";
+    return granted ? "granted" : "rejected";
   }
 
   private static String entries(List<Entry> entries) {

@@ -35,8 +35,8 @@ final class ReconfigurationRulesTest {
                 new MemberRecord(new MemberId(id), List.of("http://m" + id), false, attributes))
             .toList();
     var rules = new ReconfigurationRules(Cluster.of(members), SELF, FRESH);
-    assertThat(rules.refusal(added(true))).isEmpty();
-    assertThat(rules.refusal(added(false))).contains(MembershipRefusal.UNHEALTHY);
+    assertThat(rules.rejection(added(true))).isEmpty();
+    assertThat(rules.rejection(added(false))).contains(MembershipRejection.UNHEALTHY);
   }
 
   private static MembershipRequest.Add added(boolean learner) {

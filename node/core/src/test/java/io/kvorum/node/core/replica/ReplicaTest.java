@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// What a replica takes on, and what it refuses at once.
+/// What a replica takes on, and what it rejects at once.
 final class ReplicaTest {
 
   private static final int REQUEST_TICKS = 50;
@@ -100,7 +100,7 @@ final class ReplicaTest {
     }
 
     final List<PeerMessage.Forward> forwarded = new ArrayList<>();
-    final List<Long> refusedMessages = new ArrayList<>();
+    final List<Long> rejectedMessages = new ArrayList<>();
     final List<Message.AppendAccepted> acknowledged = new ArrayList<>();
     boolean campaigns;
 
@@ -109,8 +109,8 @@ final class ReplicaTest {
       campaigns |= message instanceof PeerMessage.Consensus(Message.PreVoteRequest _);
       if (message instanceof PeerMessage.Forward forward) {
         forwarded.add(forward);
-      } else if (message instanceof PeerMessage.NotProposed refusal) {
-        refusedMessages.add(refusal.sequence());
+      } else if (message instanceof PeerMessage.NotProposed rejection) {
+        rejectedMessages.add(rejection.sequence());
       } else if (message instanceof PeerMessage.Consensus(Message.AppendAccepted accepted)) {
         acknowledged.add(accepted);
       }
@@ -244,10 +244,10 @@ final class ReplicaTest {
     assertThat(answers).as("who gave up has made room").doesNotContainKey("later");
   }
 
-  /// A doubled refusal would have a command proposed twice: by the one that was refused, and by the
-  /// one sent since.
+  /// A doubled rejection would have a command proposed twice: by the one that was rejected, and by
+  /// the one sent since.
   @Test
-  void refusal_countsOnce_forTheMessageThatItAnswers() {
+  void rejection_countsOnce_forTheMessageThatItAnswers() {
     var kept = new Kept();
     Replica replica = replica(kept, 1, 2, 3);
     replica.connected(OTHER);
@@ -257,20 +257,20 @@ final class ReplicaTest {
     run(replica, kept);
     assertThat(kept.forwarded).hasSize(1);
     PeerMessage.Forward first = kept.forwarded.getFirst();
-    var refusal =
+    var rejection =
         new PeerMessage.NotProposed(
             first.sequence(), List.of(CommandCodec.requestId(first.commands().getFirst())));
-    replica.receive(OTHER, refusal);
+    replica.receive(OTHER, rejection);
     run(replica, kept);
     assertThat(kept.forwarded).hasSize(2);
-    replica.receive(OTHER, refusal);
+    replica.receive(OTHER, rejection);
     run(replica, kept);
     assertThat(kept.forwarded).hasSize(2);
   }
 
-  /// Before the restart it may have proposed a duplicate, and a refusal would have it sent again.
+  /// Before the restart it may have proposed a duplicate, and a rejection would have it sent again.
   @Test
-  void restartedMember_refusesNothingOfATermThatItMayHaveLed() {
+  void restartedMember_rejectsNothingOfATermThatItMayHaveLed() {
     var kept = new Kept();
     Replica replica = replica(kept, new HardState(3, new MemberId(1), 0), 1, 2, 3);
     for (long term = 2; term <= 4; term++) {
@@ -278,7 +278,7 @@ final class ReplicaTest {
       replica.receive(OTHER, new PeerMessage.Forward(1, term, term, List.<byte[]>of(command)));
     }
     run(replica, kept);
-    assertThat(kept.refusedMessages).containsExactly(4L);
+    assertThat(kept.rejectedMessages).containsExactly(4L);
   }
 
   /// etcd #15247 and #12528: a leader that was stuck revoked leases, and lived to propose it, when

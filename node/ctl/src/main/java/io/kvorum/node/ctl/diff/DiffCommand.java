@@ -145,7 +145,7 @@ public final class DiffCommand {
   }
 
   private void report(KeyMergeJoin join, long from) throws ClientFailure, IOException {
-    // Read before the report begins, so that a refused revision prints nothing but its error.
+    // Read before the report begins, so that a rejected revision prints nothing but its error.
     KeyDifference next = KeyDifference.next(join);
     var report = new DiffReport(invocation.console().output(), !invocation.plain(), from, to);
     var revert = new Revert(store, flags.on("delete-added"), report::add);

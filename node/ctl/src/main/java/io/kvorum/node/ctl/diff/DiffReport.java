@@ -29,7 +29,7 @@ final class DiffReport {
         case CHANGED_AGAIN -> new Label("changedAgain", "SKIPPED, it has changed again");
         case LEASE_ENDED -> new Label("leaseEnded", "SKIPPED, its lease has ended");
         case TOO_LARGE ->
-            new Label("tooLarge", "SKIPPED, the store refuses a request of this size");
+            new Label("tooLarge", "SKIPPED, the store rejects a request of this size");
       };
     }
   }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// `backup` of API v2: copies a stopped member's data directory.
 ///
 /// The copy keeps the member's ID. Running both, or running a stale copy, would violate Raft's
-/// guarantees, so a running member is refused.
+/// guarantees, so a running member is rejected.
 final class V2BackupCommand {
 
   private static final String MEMBER = "member";
@@ -56,8 +56,8 @@ final class V2BackupCommand {
     if (!Files.exists(member.resolve("IDENTITY"))) {
       throw ClientFailure.error("no member data found in " + flags.text("data-dir"));
     }
-    refuseUsed(copy);
-    refuseUsed(logCopy);
+    rejectUsed(copy);
+    rejectUsed(logCopy);
     try (FileChannel channel =
             FileChannel.open(
                 member.resolve(LOCK), StandardOpenOption.READ, StandardOpenOption.WRITE);
@@ -86,11 +86,11 @@ final class V2BackupCommand {
     return named.isEmpty() ? usual : Path.of(named);
   }
 
-  private static void refuseUsed(Path folder) throws ClientFailure, IOException {
-    if (Files.isDirectory(folder)) {
-      try (Stream<Path> files = Files.list(folder)) {
+  private static void rejectUsed(Path directory) throws ClientFailure, IOException {
+    if (Files.isDirectory(directory)) {
+      try (Stream<Path> files = Files.list(directory)) {
         if (files.findAny().isPresent()) {
-          throw ClientFailure.error(folder + " is not empty");
+          throw ClientFailure.error(directory + " is not empty");
         }
       }
     }
@@ -103,13 +103,13 @@ final class V2BackupCommand {
         from,
         new SimpleFileVisitor<>() {
           @Override
-          public FileVisitResult preVisitDirectory(Path folder, BasicFileAttributes attributes)
+          public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes)
               throws IOException {
-            if (folder.equals(apart)) {
+            if (directory.equals(apart)) {
               return FileVisitResult.SKIP_SUBTREE;
             }
             Files.createDirectories(
-                to.resolve(from.relativize(folder)), PosixFilePermissions.asFileAttribute(PRIVATE));
+                to.resolve(from.relativize(directory)), PosixFilePermissions.asFileAttribute(PRIVATE));
             return FileVisitResult.CONTINUE;
           }
 
@@ -125,12 +125,12 @@ final class V2BackupCommand {
           }
 
           @Override
-          public FileVisitResult postVisitDirectory(Path folder, @Nullable IOException problem)
+          public FileVisitResult postVisitDirectory(Path directory, @Nullable IOException problem)
               throws IOException {
             if (problem != null) {
               throw problem;
             }
-            sync(to.resolve(from.relativize(folder)));
+            sync(to.resolve(from.relativize(directory)));
             return FileVisitResult.CONTINUE;
           }
         });

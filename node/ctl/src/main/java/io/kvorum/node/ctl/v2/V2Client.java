@@ -142,11 +142,11 @@ final class V2Client implements AutoCloseable {
     if (response.statusCode() / 100 == 2) {
       return V2KeyResponse.of(json, response.headers().firstValueAsLong("X-Etcd-Index").orElse(0));
     }
-    throw ClientFailure.of(ExitStatus.BAD_FEATURE, refusal(response));
+    throw ClientFailure.of(ExitStatus.BAD_FEATURE, rejection(response));
   }
 
   /// The server's error: `100: Key not found (/a) [7]`, or its message.
-  static String refusal(HttpResponse<String> response) throws ClientFailure {
+  static String rejection(HttpResponse<String> response) throws ClientFailure {
     ObjectNode json = json(response);
     if (json.has("errorCode")) {
       return "%d: %s (%s) [%d]"

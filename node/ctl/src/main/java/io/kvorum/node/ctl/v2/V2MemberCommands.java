@@ -54,7 +54,7 @@ final class V2MemberCommands {
   private static String leader(V2Client client) throws ClientFailure, ConsoleOutput.Closed {
     HttpResponse<String> response = client.send(Request.get("/v2/members/leader"), true);
     if (response.statusCode() != 200) {
-      throw ClientFailure.error("Failed to get leader: " + V2Client.refusal(response));
+      throw ClientFailure.error("Failed to get leader: " + V2Client.rejection(response));
     }
     return V2Member.of(JsonTrees.parseObject(response.body())).id();
   }
@@ -128,7 +128,7 @@ final class V2MemberCommands {
 
   private static HttpResponse<String> done(HttpResponse<String> response) throws ClientFailure {
     if (response.statusCode() / 100 != 2) {
-      throw ClientFailure.error(V2Client.refusal(response));
+      throw ClientFailure.error(V2Client.rejection(response));
     }
     return response;
   }

@@ -39,13 +39,13 @@ import org.junit.jupiter.api.io.TempDir;
 final class DiffCommandIT {
   private static final int MAX_OPERATIONS = 50;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private EtcdServer etcd;
   private ManagedChannel channel;
 
   @BeforeEach
   void start() {
-    etcd = new EtcdServer(folder, "--max-txn-ops=" + MAX_OPERATIONS);
+    etcd = new EtcdServer(directory, "--max-txn-ops=" + MAX_OPERATIONS);
     channel = NettyChannelBuilder.forTarget(etcd.endpoint()).usePlaintext().build();
   }
 
@@ -101,7 +101,7 @@ final class DiffCommandIT {
 
   @Test
   void putBack_restoresEveryKeyButThoseThatChangedAgain() {
-    Path backup = folder.resolve("backup.db");
+    Path backup = directory.resolve("backup.db");
     Seeds.forEachSeed(
         2,
         (seed, random) -> {
@@ -131,27 +131,27 @@ final class DiffCommandIT {
   }
 
   @Test
-  void compactedHistory_isRefused_andComesFromABackup() throws IOException {
-    Path backup = folder.resolve("backup.db");
+  void compactedHistory_isRejected_andComesFromABackup() throws IOException {
+    Path backup = directory.resolve("backup.db");
     ctl("put k 1");
     ctl("snapshot save " + backup);
     ctl("del k");
     ctl("compact 3");
-    refused("diff --from 2 -w json", "revision 2 has been compacted: use a later --from");
-    refused("diff --from 9", "revision 9 is in the future");
-    refused("diff --from 3 --to 2", "--to 2 is before --from 3");
-    refused("diff --prefix k", "diff needs --from");
-    refused("diff --from 3 --revert", "--revert needs --prefix");
-    refused("diff --from 3 --from-file " + backup, "holds revisions 1 to 2, but not 3");
+    rejected("diff --from 2 -w json", "revision 2 has been compacted: use a later --from");
+    rejected("diff --from 9", "revision 9 is in the future");
+    rejected("diff --from 3 --to 2", "--to 2 is before --from 3");
+    rejected("diff --prefix k", "diff needs --from");
+    rejected("diff --from 3 --revert", "--revert needs --prefix");
+    rejected("diff --from 3 --from-file " + backup, "holds revisions 1 to 2, but not 3");
     byte[] sound = Files.readAllBytes(backup);
-    Path cut = Files.write(folder.resolve("cut.db"), Arrays.copyOf(sound, sound.length / 2));
-    refused("diff --from-file " + cut, "truncated");
+    Path cut = Files.write(directory.resolve("cut.db"), Arrays.copyOf(sound, sound.length / 2));
+    rejected("diff --from-file " + cut, "truncated");
 
     assertThat(ctl("diff --prefix k --revert --from-file " + backup).exitCode()).isZero();
     assertThat(read("k")).isEqualTo(Map.of("k", "1"));
   }
 
-  private void refused(String line, String message) {
+  private void rejected(String line, String message) {
     CommandRun run = ctl(line);
     assertThat(run.exitCode()).isNotZero();
     assertThat(run.errors()).contains(message);

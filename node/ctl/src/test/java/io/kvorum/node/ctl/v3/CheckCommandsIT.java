@@ -64,8 +64,8 @@ final class CheckCommandsIT {
   }
 
   @Test
-  void checks_sayWhatTheyFound(@TempDir Path folder) throws Exception {
-    try (var server = new EtcdServer(folder)) {
+  void checks_sayWhatTheyFound(@TempDir Path directory) throws Exception {
+    try (var server = new EtcdServer(directory)) {
       Check brief = invocation -> CheckCommands.checkPerformance(invocation, Duration.ofSeconds(1));
       String performance =
           run(server, CheckCommands.PERFORMANCE, brief, "--auto-compact", "--auto-defrag");
@@ -91,12 +91,12 @@ final class CheckCommandsIT {
               """);
       Map<String, String> environment = Map.of("ETCDCTL_ENDPOINTS", server.endpoint());
       CommandRun.of(List.of("put", "/etcdctl-check-perf/x", "y"), "", environment);
-      CommandRun refused = CommandRun.of(List.of("check", "perf"), "", environment);
-      assertThat(refused.errors())
+      CommandRun rejected = CommandRun.of(List.of("check", "perf"), "", environment);
+      assertThat(rejected.errors())
           .isEqualTo(
               "Error: prefix \"/etcdctl-check-perf/\" has keys. Delete with 'etcdctl del --prefix"
                   + " /etcdctl-check-perf/' first\n");
-      assertThat(refused.exitCode()).isEqualTo(3);
+      assertThat(rejected.exitCode()).isEqualTo(3);
       assertThat(CommandRun.of(List.of("check", "perf", "--load=no"), "", environment).exitCode())
           .isEqualTo(4);
     }

@@ -69,7 +69,7 @@ final class BoltCursor implements BoltEntries {
     return false;
   }
 
-  /// Refuses empty child pages, which could make the scan of a damaged tree endless.
+  /// Rejects empty child pages, which could make the scan of a damaged tree endless.
   private void descend(Place place) {
     int element = HEADER_BYTES + place.next++ * ELEMENT_BYTES;
     var child = new Place(file.page(BoltFormat.getLong(place.page, element + 8)));

@@ -78,7 +78,7 @@ final class BoltTest {
   }
 
   @Test
-  void rowsThatWereNotCounted_areRefused() {
+  void rowsThatWereNotCounted_areRejected() {
     BoltBucket counted = BoltBucket.of("rows", Map.of(key(1), NOTHING));
     BoltBucket found = BoltBucket.of("rows", Map.of(key(1), NOTHING, key(2), NOTHING));
     BoltImage image =
@@ -113,7 +113,7 @@ final class BoltTest {
   }
 
   @Test
-  void foreignAndCutFiles_areRefused() {
+  void foreignAndCutFiles_areRejected() {
     assertThatThrownBy(() -> BoltFile.open(source(NOTHING)))
         .isInstanceOf(DamagedBoltException.class)
         .hasMessageContaining("not a bbolt file");

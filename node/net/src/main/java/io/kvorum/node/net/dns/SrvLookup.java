@@ -66,7 +66,7 @@ public final class SrvLookup {
         context.close();
       }
     } catch (NameNotFoundException | InvalidNameException | OperationNotSupportedException none) {
-      // A refused query also counts as missing, because a retry would be refused too.
+      // A rejected query also counts as missing, because a retry would be rejected too.
       return new SrvAnswer.Missing(name);
     } catch (NamingException | IllegalArgumentException failure) {
       return new SrvAnswer.Silent(name, why(failure));

@@ -33,26 +33,26 @@ final class CertPathSearch {
 
   /// @throws CertificateException naming the invalid certificate and the reason
   void require() throws CertificateException {
-    String refusal;
+    String rejection;
     try {
-      refusal = refusal(List.of(shown.getFirst()));
+      rejection = rejection(List.of(shown.getFirst()));
     } catch (RuntimeException e) {
       // Bouncy Castle parses the key and dates of a nameless certificate only when they are used.
       throw new CertificateException("a certificate is damaged: " + e, e);
     }
-    if (refusal != null) {
-      throw new CertificateException(refusal);
+    if (rejection != null) {
+      throw new CertificateException(rejection);
     }
   }
 
   /// Returns why the path cannot be extended to a valid one, or null if it can.
-  private @Nullable String refusal(List<X509Certificate> path) {
+  private @Nullable String rejection(List<X509Certificate> path) {
     return trusted.contains(path.getLast())
-        ? new PathValidation(path, purpose).refusal()
-        : refusalAbove(path);
+        ? new PathValidation(path, purpose).rejection()
+        : rejectionAbove(path);
   }
 
-  private @Nullable String refusalAbove(List<X509Certificate> path) {
+  private @Nullable String rejectionAbove(List<X509Certificate> path) {
     X509Certificate last = path.getLast();
     String first = null;
     for (Collection<X509Certificate> issuers : List.of(trusted, shown)) {
@@ -60,11 +60,11 @@ final class CertPathSearch {
         if (!path.contains(issuer) && hasSigned(issuer, last)) {
           var longer = new ArrayList<>(path);
           longer.add(issuer);
-          String refusal = refusal(longer);
-          if (refusal == null) {
+          String rejection = rejection(longer);
+          if (rejection == null) {
             return null;
           }
-          first = first == null ? refusal : first;
+          first = first == null ? rejection : first;
         }
       }
     }

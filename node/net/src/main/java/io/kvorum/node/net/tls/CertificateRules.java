@@ -6,7 +6,7 @@ import java.util.List;
 
 /// Further checks of a trusted certificate: it must not be revoked, and must have an allowed name.
 ///
-/// @param revocations refuses revoked certificates
+/// @param revocations rejects revoked certificates
 /// @param commonNames the allowed common names; empty allows any, as for `hostnames`
 public record CertificateRules(
     Trust.Rule revocations, List<String> commonNames, List<String> hostnames) {

@@ -58,7 +58,7 @@ final class NamelessCertificates extends CertificateFactorySpi {
     bytes.mark(0);
     try {
       return jdk.generateCertificate(bytes);
-    } catch (CertificateException refusal) {
+    } catch (CertificateException rejection) {
       bytes.reset();
       try {
         var lenient = new org.bouncycastle.jcajce.provider.asymmetric.x509.CertificateFactory();
@@ -69,7 +69,7 @@ final class NamelessCertificates extends CertificateFactorySpi {
       } catch (CertificateException | RuntimeException | StackOverflowError _) {
         // Anybody may send these bytes, and Bouncy Castle does not limit their nesting.
       }
-      throw refusal;
+      throw rejection;
     }
   }
 

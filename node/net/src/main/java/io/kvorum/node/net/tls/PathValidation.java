@@ -54,7 +54,7 @@ record PathValidation(List<X509Certificate> path, KeyPurpose purpose) {
           "Ed25519");
 
   /// Returns which certificate is invalid and why, or null if the path is valid.
-  @Nullable String refusal() {
+  @Nullable String rejection() {
     int validated = 0;
     for (int i = 0; i < path.size(); i++) {
       X509Certificate certificate = path.get(i);
@@ -70,9 +70,9 @@ record PathValidation(List<X509Certificate> path, KeyPurpose purpose) {
         return certificate.getSubjectX500Principal() + " " + flaw;
       }
       if (anchor) {
-        String refusal = refusalByPkix(path.subList(validated, i), certificate);
-        if (refusal != null) {
-          return refusal;
+        String rejection = rejectionByPkix(path.subList(validated, i), certificate);
+        if (rejection != null) {
+          return rejection;
         }
         validated = nameless ? i + 1 : i;
       }
@@ -80,7 +80,7 @@ record PathValidation(List<X509Certificate> path, KeyPurpose purpose) {
     return null;
   }
 
-  private static @Nullable String refusalByPkix(
+  private static @Nullable String rejectionByPkix(
       List<X509Certificate> below, X509Certificate anchor) {
     try {
       var trusted = new TrustAnchor(anchor.getSubjectX500Principal(), anchor.getPublicKey(), null);

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A certificate revocation list, as it was read from its file.
 ///
-/// @param list null if the file was unreadable; then all certificates are refused, as in etcd
+/// @param list null if the file was unreadable; then all certificates are rejected, as in etcd
 public record Revocations(String file, @Nullable X509CRL list) implements Trust.Rule {
 
   public static Revocations read(String file) {

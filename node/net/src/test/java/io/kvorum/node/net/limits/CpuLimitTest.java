@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// The kernel's files, in a folder.
+/// The kernel's files, in a directory.
 final class CpuLimitTest {
 
   private final Path root;

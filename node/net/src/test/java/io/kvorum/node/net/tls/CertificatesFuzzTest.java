@@ -49,7 +49,7 @@ final class CertificatesFuzzTest extends FuzzTarget {
 
   @Override
   protected List<FuzzedParser> parsers() throws Exception {
-    Class<?> refused = GeneralSecurityException.class;
+    Class<?> rejected = GeneralSecurityException.class;
     byte[] pkcs8 = keys.getPrivate().getEncoded();
     byte[] pkcs1 =
         PrivateKeyInfo.getInstance(keys("RSA", 512).getPrivate().getEncoded())
@@ -60,19 +60,19 @@ final class CertificatesFuzzTest extends FuzzTarget {
                 256, BigInteger.TEN, X9ObjectIdentifiers.prime256v1)
             .getEncoded();
     return List.of(
-        FuzzedParser.ofBytes(this::verify, refused)
+        FuzzedParser.ofBytes(this::verify, rejected)
             .seeds(
                 join(List.of(leaf("UID=kvorum:certificate:r,CN=a"), authority())),
                 join(List.of(leaf(""), authority()))),
-        FuzzedParser.ofText(Pem::privateKey, refused)
+        FuzzedParser.ofText(Pem::privateKey, rejected)
             .seeds(Pem.text("PRIVATE KEY", pkcs8).replaceFirst("\n", "\nA-b: c\n\n")),
-        FuzzedParser.ofBytes(der -> Pem.privateKey(Pem.text("PRIVATE KEY", der)), refused)
+        FuzzedParser.ofBytes(der -> Pem.privateKey(Pem.text("PRIVATE KEY", der)), rejected)
             .seeds(pkcs8),
-        FuzzedParser.ofBytes(der -> Pem.privateKey(Pem.text("RSA PRIVATE KEY", der)), refused)
+        FuzzedParser.ofBytes(der -> Pem.privateKey(Pem.text("RSA PRIVATE KEY", der)), rejected)
             .seeds(pkcs1),
-        FuzzedParser.ofBytes(der -> Pem.privateKey(Pem.text("EC PRIVATE KEY", der)), refused)
+        FuzzedParser.ofBytes(der -> Pem.privateKey(Pem.text("EC PRIVATE KEY", der)), rejected)
             .seeds(sec1),
-        FuzzedParser.ofBytes(der -> Pem.publicKey(Pem.text("PUBLIC KEY", der)), refused)
+        FuzzedParser.ofBytes(der -> Pem.publicKey(Pem.text("PUBLIC KEY", der)), rejected)
             .seeds(keys.getPublic().getEncoded()));
   }
 

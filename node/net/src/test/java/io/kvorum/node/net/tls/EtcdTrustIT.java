@@ -73,7 +73,7 @@ final class EtcdTrustIT {
           "excludes=DNS:x.a.example",
           "excludes=IP:10.1.0.0/16");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void etcd_judgesAsWritten() throws Exception {
@@ -122,7 +122,7 @@ final class EtcdTrustIT {
     var server = new Chain("ca trusted ; server names=IP:127.0.0.1", "");
     write("trusted.crt", authorities);
     write("server.crt", server.shown());
-    Files.writeString(folder.resolve("server.key"), pem("PRIVATE KEY", server.key().getEncoded()));
+    Files.writeString(directory.resolve("server.key"), pem("PRIVATE KEY", server.key().getEncoded()));
     String address = Loopback.next(2379, 2380, 2381);
     var differences = new ArrayList<String>();
     try (Program etcd = etcd(address)) {
@@ -135,7 +135,7 @@ final class EtcdTrustIT {
         String ours = one.judgement();
         if (taken != ours.equals(PresentedCertificates.TAKEN)) {
           differences.add(
-              "%s: etcd: %s, here: %s".formatted(one.line(), taken ? "taken" : "refused", ours));
+              "%s: etcd: %s, here: %s".formatted(one.line(), taken ? "taken" : "rejected", ours));
         }
       }
     }
@@ -146,13 +146,13 @@ final class EtcdTrustIT {
     String client = "https://" + address + ":2379";
     String peer = "http://" + address + ":2380";
     return Program.command(
-            "etcd", "--name=judge", "--data-dir=" + Files.createTempDirectory(folder, "data"))
+            "etcd", "--name=judge", "--data-dir=" + Files.createTempDirectory(directory, "data"))
         .with("--listen-client-urls=" + client, "--advertise-client-urls=" + client)
         .with("--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer)
         .with("--initial-cluster=judge=" + peer, "--client-cert-auth")
         .with("--cert-file=server.crt", "--key-file=server.key", "--trusted-ca-file=trusted.crt")
         .with("--listen-metrics-urls=http://" + address + ":2381")
-        .in(folder)
+        .in(directory)
         .start();
   }
 
@@ -167,7 +167,7 @@ final class EtcdTrustIT {
     try (var listener =
         (SSLServerSocket) context(chain).getServerSocketFactory().createServerSocket(0)) {
       Program.Launch get =
-          Program.command("etcdctl", "get", "k", "--cacert=" + folder.resolve("ca.crt"))
+          Program.command("etcdctl", "get", "k", "--cacert=" + directory.resolve("ca.crt"))
               .with("--endpoints=https://" + host + ":" + listener.getLocalPort())
               .patient();
       try (Program _ = get.start();
@@ -183,7 +183,7 @@ final class EtcdTrustIT {
     try {
       socket.startHandshake();
       return true;
-    } catch (SSLException | SocketException refused) {
+    } catch (SSLException | SocketException rejected) {
       return false;
     }
   }
@@ -241,7 +241,7 @@ final class EtcdTrustIT {
     for (X509Certificate certificate : certificates) {
       text.append(pem("CERTIFICATE", certificate.getEncoded()));
     }
-    Files.writeString(folder.resolve(name), text);
+    Files.writeString(directory.resolve(name), text);
   }
 
   private static String pem(String what, byte[] bytes) {

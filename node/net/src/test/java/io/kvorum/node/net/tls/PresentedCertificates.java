@@ -30,8 +30,8 @@ record PresentedCertificates(String line, @Nullable String host, Chain chain) {
               host == null ? KeyPurpose.CLIENT : KeyPurpose.SERVER,
               host);
       return TAKEN;
-    } catch (CertificateException refused) {
-      return String.valueOf(refused.getMessage());
+    } catch (CertificateException rejected) {
+      return String.valueOf(rejected.getMessage());
     }
   }
 }

@@ -34,7 +34,7 @@ final class TrustGoldenTest {
   }
 
   @Test
-  void connectionThatAsksForAHost_andNamesNone_isRefused() throws Exception {
+  void connectionThatAsksForAHost_andNamesNone_isRejected() throws Exception {
     var chain = new Chain("ca trusted ; leaf names=DNS:member.example", "");
     SSLEngine engine = SSLContext.getDefault().createSSLEngine();
     SSLParameters parameters = engine.getSSLParameters();

@@ -101,7 +101,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   private sealed interface Asked {
     record Creation(ClientWatch watch) implements Asked {}
 
-    record Refusal() implements Asked {}
+    record Rejection() implements Asked {}
 
     record Cancellation(long id) implements Asked {}
 
@@ -161,7 +161,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   private void create(WatchCreateRequest request) {
     var watch = new ClientWatch(this, identity, request);
     if (!shared.maybeAdmit(watch, watchBytes)) {
-      inTurn(new Asked.Refusal());
+      inTurn(new Asked.Rejection());
       return;
     }
     watchBytes += watch.bytes();
@@ -184,12 +184,12 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     switch (request) {
       case Asked.Cancellation(long id) -> cancel(id);
       case Asked.ProgressReport() -> progress.ask();
-      case Asked.Refusal() -> refuse(NO_MEMORY);
+      case Asked.Rejection() -> reject(NO_MEMORY);
       case Asked.Creation _ -> {}
     }
   }
 
-  private void refuse(String reason) {
+  private void reject(String reason) {
     sendControl(
         WatchResponse.newBuilder()
             .setHeader(newestHeader())
@@ -450,7 +450,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
       long wanted = watch.request().getWatchId();
       if (wanted != 0 && watches.containsKey(wanted)) {
         detach(watch);
-        refuse(DUPLICATE);
+        reject(DUPLICATE);
       } else {
         long id = wanted != 0 ? wanted : newId();
         watch.announce(id);
@@ -462,7 +462,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     }
 
     @Override
-    public void refused(WatchReply reply) {
+    public void rejected(WatchReply reply) {
       updateHeader(reply.message().getHeader());
       if (watch.isAnnounced()) {
         // The watch was accepted earlier. The client learns what changed when it reconnects.

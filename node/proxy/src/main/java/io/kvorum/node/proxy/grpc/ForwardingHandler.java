@@ -59,7 +59,7 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
         limits.maySplit(method) ? ResponseChunks.OF_CALL.get() : null;
 
     private final ChunkBacklog backlog =
-        limits.backlog(() -> Objects.requireNonNull(pieces).refuse());
+        limits.backlog(() -> Objects.requireNonNull(pieces).reject());
 
     /// Whether the call is closed or cancelled.
     private final AtomicBoolean over = new AtomicBoolean();
@@ -259,7 +259,7 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
       @Override
       public void onClose(Status status, Metadata trailers) {
         if (joined != null && !status.isOk()) {
-          joined.refuse();
+          joined.reject();
         } else {
           var _ = lastSent.thenRun(() -> close(forClient(status), trailers));
         }

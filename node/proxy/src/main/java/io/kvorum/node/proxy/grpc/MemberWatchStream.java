@@ -67,7 +67,7 @@ final class MemberWatchStream {
     void created(WatchReply reply);
 
     /// The member refused to create the watch.
-    void refused(WatchReply reply);
+    void rejected(WatchReply reply);
 
     /// Receives events or a progress notification.
     void onReply(WatchReply reply);
@@ -212,21 +212,21 @@ final class MemberWatchStream {
     }
   }
 
-  /// Marks a watch that the member has refused, so that no cancellation is sent.
+  /// Marks a watch that the member has rejected, so that no cancellation is sent.
   private void isOver(MemberWatch watch) {
     watch.abandoned = true;
     metrics.upstreamWatchers.decrement();
   }
 
   private void answerCreation(MemberWatch watch, WatchReply reply) {
-    boolean refused = reply.message().getCanceled();
+    boolean rejected = reply.message().getCanceled();
     if (watch.abandoned) {
-      if (!refused) {
+      if (!rejected) {
         sendCancel(reply.message().getWatchId());
       }
-    } else if (refused) {
+    } else if (rejected) {
       isOver(watch);
-      watch.listener.refused(reply);
+      watch.listener.rejected(reply);
     } else {
       watch.known = true;
       watch.id = reply.message().getWatchId();

@@ -91,8 +91,8 @@ final class ProxyHttpHandler implements HttpHandler {
     String reason =
         cause == null
             ? alarm
-            : cause instanceof StatusRuntimeException refused
-                ? "RANGE ERROR:" + refused.getStatus().getDescription()
+            : cause instanceof StatusRuntimeException rejected
+                ? "RANGE ERROR:" + rejected.getStatus().getDescription()
                 : String.valueOf(cause.getMessage());
     return HttpAnswer.of(
         503,
@@ -107,7 +107,7 @@ final class ProxyHttpHandler implements HttpHandler {
             KVGrpc.getRangeMethod(),
             RangeRequest.newBuilder().setKey(KEY).setKeysOnly(true).setLimit(1).build())
         .handle((_, failure) -> {
-          if (failure instanceof StatusRuntimeException status && !isRefused(status)) {
+          if (failure instanceof StatusRuntimeException status && !isRejected(status)) {
             throw status;
           }
           return null;
@@ -135,7 +135,7 @@ final class ProxyHttpHandler implements HttpHandler {
         .thenApply(_ -> null);
   }
 
-  private static boolean isRefused(StatusRuntimeException failure) {
+  private static boolean isRejected(StatusRuntimeException failure) {
     return switch (failure.getStatus().getCode()) {
       case PERMISSION_DENIED, UNAUTHENTICATED, INVALID_ARGUMENT -> true;
       default -> false;

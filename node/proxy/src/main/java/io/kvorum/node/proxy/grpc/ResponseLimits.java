@@ -54,7 +54,7 @@ final class ResponseLimits {
   }
 
   /// Counts the responses of one call while they arrive.
-  ClientStreamTracer.Factory counter(MethodDescriptor<?, ?> method, Consumer<Status> refuse) {
+  ClientStreamTracer.Factory counter(MethodDescriptor<?, ?> method, Consumer<Status> reject) {
     // A parsed response is on the heap up to three times: as received, parsed and rewritten.
     boolean isParsed =
         !namespace.isEmpty()
@@ -64,26 +64,26 @@ final class ResponseLimits {
       @Override
       public ClientStreamTracer newClientStreamTracer(
           ClientStreamTracer.StreamInfo info, Metadata headers) {
-        return new Arrival(room, refuse);
+        return new Arrival(room, reject);
       }
     };
   }
 
   private final class Arrival extends ClientStreamTracer {
     private final long room;
-    private final Consumer<Status> refuse;
+    private final Consumer<Status> reject;
     private long bytes;
     private long overflowsBefore = overflows.get();
-    private boolean isRefused;
+    private boolean isRejected;
 
-    Arrival(long room, Consumer<Status> refuse) {
+    Arrival(long room, Consumer<Status> reject) {
       this.room = room;
-      this.refuse = refuse;
+      this.reject = reject;
     }
 
     @Override
     public void inboundWireSize(long more) {
-      if (isRefused) {
+      if (isRejected) {
         return;
       }
       bytes += more;
@@ -98,9 +98,9 @@ final class ResponseLimits {
       if (bytes > room
           || overflows.get() > overflowsBefore
           || all + memory.usage().unsent() > memory.capacity() / 3 * 4) {
-        isRefused = true;
+        isRejected = true;
         release();
-        refuse.accept(NO_ROOM);
+        reject.accept(NO_ROOM);
       }
     }
 

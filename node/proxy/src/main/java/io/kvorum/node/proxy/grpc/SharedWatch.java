@@ -149,7 +149,7 @@ final class SharedWatch implements ReplyListener {
 
   /// The candidates stay on their own streams.
   @Override
-  public void refused(WatchReply reply) {
+  public void rejected(WatchReply reply) {
     sharedStream.heard(reply.message().getHeader());
     sharedStream.forget(this);
     for (ClientWatch candidate : List.copyOf(candidates)) {

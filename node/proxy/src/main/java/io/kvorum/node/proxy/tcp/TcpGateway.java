@@ -157,7 +157,7 @@ public final class TcpGateway implements AutoCloseable {
 
   private void accept(SocketChannel client) {
     if (connections.incrementAndGet() > MAX_CONNECTIONS) {
-      LOG.warn("refusing a connection: the limit of {} connections is reached", MAX_CONNECTIONS);
+      LOG.warn("rejecting a connection: the limit of {} connections is reached", MAX_CONNECTIONS);
       var _ = client.close();
     } else {
       var arrival = new Arrival(client, new TcpRelay());

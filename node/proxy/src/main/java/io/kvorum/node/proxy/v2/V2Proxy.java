@@ -217,7 +217,7 @@ public final class V2Proxy implements HttpHandler, AutoCloseable {
       try {
         forward(body);
       } catch (IllegalArgumentException _) {
-        refuse(400, "httpproxy: invalid URL or header");
+        reject(400, "httpproxy: invalid URL or header");
       } catch (IOException | InterruptedException _) {
         // The member or the client has left.
       } catch (RuntimeException failure) {
@@ -232,7 +232,7 @@ public final class V2Proxy implements HttpHandler, AutoCloseable {
     private void forward(byte[] body) throws IOException, InterruptedException {
       List<URI> usable = endpoints.usable(System.nanoTime());
       if (usable.isEmpty()) {
-        refuse(503, "httpproxy: zero endpoints currently available");
+        reject(503, "httpproxy: zero endpoints currently available");
         return;
       }
       for (URI url : usable) {
@@ -250,7 +250,7 @@ public final class V2Proxy implements HttpHandler, AutoCloseable {
         copy(response, body.length);
         return;
       }
-      refuse(502, "httpproxy: unable to get response from any endpoint");
+      reject(502, "httpproxy: unable to get response from any endpoint");
     }
 
     /// Streams a response to the client as it arrives, because watch responses may never end.
@@ -274,7 +274,7 @@ public final class V2Proxy implements HttpHandler, AutoCloseable {
       }
     }
 
-    private void refuse(int status, String text) {
+    private void reject(int status, String text) {
       reply.memory().execute(() -> reply.answer(HttpAnswer.text(status, text)));
     }
   }

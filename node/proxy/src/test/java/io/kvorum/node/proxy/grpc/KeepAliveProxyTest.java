@@ -78,7 +78,7 @@ final class KeepAliveProxyTest {
   }
 
   @Test
-  void renewalsBeyondTheStreams_shareOne_andARefusalEndsOnlyItsOwnClient() {
+  void renewalsBeyondTheStreams_shareOne_andARejectionEndsOnlyItsOwnClient() {
     BlockingQueue<LeaseTalk> held = new LinkedBlockingQueue<>();
     try (var member =
             new ScriptedUpstream((talk, lease) -> {
@@ -95,12 +95,12 @@ final class KeepAliveProxyTest {
       LongStream.range(1_000, 1_128).forEach(proxy.new Renewing()::ask);
       Await.until("all streams are busy", BOUND, () -> held.size() == 128);
       client.ask(OTHER);
-      ProxyFixture.Renewing refused = proxy.new Renewing().ask(LEASE);
+      ProxyFixture.Renewing rejected = proxy.new Renewing().ask(LEASE);
       LongStream.range(100, 100 + MANY).forEach(client::ask);
 
       held.remove().renewed();
 
-      assertThat(refused.awaitEnd().getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
+      assertThat(rejected.awaitEnd().getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
       Await.until("the others are renewed", BOUND, () -> client.answers.size() == MANY + 1);
     }
   }
@@ -135,7 +135,7 @@ final class KeepAliveProxyTest {
   }
 
   @Test
-  void refusal_isForThoseWhoAskedForThatLease() {
+  void rejection_isForThoseWhoAskedForThatLease() {
     BlockingQueue<LeaseTalk> others = new LinkedBlockingQueue<>();
     try (var member =
             new ScriptedUpstream((talk, lease) -> {
@@ -148,9 +148,9 @@ final class KeepAliveProxyTest {
         var proxy = new ProxyFixture(member)) {
       ProxyFixture.Renewing other = proxy.new Renewing().ask(OTHER);
       LeaseTalk underWay = ScriptedUpstream.within(others, "it was not asked");
-      Status refused = proxy.new Renewing().ask(LEASE).awaitEnd();
-      assertThat(refused.getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
-      assertThat(refused.getDescription()).isEqualTo("etcdserver: permission denied");
+      Status rejected = proxy.new Renewing().ask(LEASE).awaitEnd();
+      assertThat(rejected.getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
+      assertThat(rejected.getDescription()).isEqualTo("etcdserver: permission denied");
       underWay.renewed();
       assertThat(other.next().getID()).isEqualTo(OTHER);
     }

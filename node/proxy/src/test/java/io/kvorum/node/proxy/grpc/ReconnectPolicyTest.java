@@ -58,12 +58,12 @@ final class ReconnectPolicyTest {
     assertThat(ReconnectPolicy.statusForClient(Status.OK).getCode())
         .isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(losses.pauseMillis(Status.OK, 0)).isEqualTo(20);
-    Status refused = Status.PERMISSION_DENIED.withDescription("etcdserver: permission denied");
-    assertThat(ReconnectPolicy.statusForClient(refused)).isEqualTo(refused);
+    Status rejected = Status.PERMISSION_DENIED.withDescription("etcdserver: permission denied");
+    assertThat(ReconnectPolicy.statusForClient(rejected)).isEqualTo(rejected);
   }
 
   @Test
-  void whoIsRefused_isTold() {
+  void whoIsRejected_isTold() {
     assertThat(losses.pauseMillis(Status.PERMISSION_DENIED, 0)).isEqualTo(ReconnectPolicy.GIVE_UP);
     assertThat(
             losses.pauseMillis(

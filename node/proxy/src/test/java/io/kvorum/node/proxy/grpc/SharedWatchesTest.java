@@ -67,7 +67,7 @@ final class SharedWatchesTest {
   }
 
   @Test
-  void watchBeyondTheMemory_isRefusedInTurn_untilAnotherEnds() {
+  void watchBeyondTheMemory_isRejectedInTurn_untilAnotherEnds() {
     try (var member = new ScriptedUpstream();
         var proxy = new ProxyFixture(member)) {
       ProxyFixture.Watching client = proxy.new Watching();

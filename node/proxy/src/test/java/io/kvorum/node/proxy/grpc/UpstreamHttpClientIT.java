@@ -38,7 +38,7 @@ final class UpstreamHttpClientIT {
   private static final Duration BOUND = Duration.ofMinutes(2);
   private static final InetAddress HERE = InetAddress.ofLiteral("127.0.0.1");
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   private static void answer(HttpExchange exchange) throws IOException {
     try (exchange) {
@@ -84,7 +84,7 @@ final class UpstreamHttpClientIT {
 
   @Test
   void newAuthorities_areTrusted() throws Exception {
-    var certificates = new Certificates(folder);
+    var certificates = new Certificates(directory);
     certificates.authority("next");
     certificates.issue("old-server", "IP:127.0.0.1");
     certificates.issue("new-server", "next", "IP:127.0.0.1", "30");
@@ -112,8 +112,8 @@ final class UpstreamHttpClientIT {
 
   private void trust(String authority) throws IOException {
     Files.copy(
-        folder.resolve(authority),
-        folder.resolve("trusted.crt"),
+        directory.resolve(authority),
+        directory.resolve("trusted.crt"),
         StandardCopyOption.REPLACE_EXISTING);
   }
 
@@ -126,8 +126,8 @@ final class UpstreamHttpClientIT {
   }
 
   private SSLContext context(String certificate) throws IOException {
-    File chain = folder.resolve(certificate + ".crt").toFile();
-    File key = folder.resolve(certificate + ".pkcs8.key").toFile();
+    File chain = directory.resolve(certificate + ".crt").toFile();
+    File key = directory.resolve(certificate + ".pkcs8.key").toFile();
     if (SslContextBuilder.forServer(chain, key).sslProvider(SslProvider.JDK).build()
         instanceof JdkSslContext jdk) {
       return jdk.context();

@@ -1,10 +1,10 @@
 package io.kvorum.node.server.api;
 
 import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.AuthRejection;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.replica.Answer;
-import io.kvorum.node.core.replica.MembershipRefusal;
+import io.kvorum.node.core.replica.MembershipRejection;
 import io.kvorum.node.transport.rpc.ApiError;
 
 /// Maps the core's failures to the errors that clients see. No other class does.
@@ -33,15 +33,15 @@ public final class ApiErrors {
       case Outcome.FeatureLevelTooLow _ -> ApiError.FEATURE_LEVEL_TOO_LOW;
       case Outcome.TooMuchWork _ -> ApiError.TOO_MUCH_WORK;
       case Outcome.AnswerTooLarge _ -> ApiError.ANSWER_TOO_LARGE;
-      case Outcome.Unauthorized(AuthRefusal reason) -> of(reason);
+      case Outcome.Unauthorized(AuthRejection reason) -> of(reason);
       case Outcome.RevisionTooWide _ ->
           throw Invariant.unreachable("history is read by watches only");
-      case Outcome.V2Refused _ -> throw Invariant.unreachable("API v2 has errors of its own");
+      case Outcome.V2Rejected _ -> throw Invariant.unreachable("API v2 has errors of its own");
     };
   }
 
   /// Maps an authentication or permission failure.
-  public static ApiError of(AuthRefusal reason) {
+  public static ApiError of(AuthRejection reason) {
     return switch (reason) {
       case NOT_ENABLED -> ApiError.AUTH_NOT_ENABLED;
       case WRONG_PASSWORD -> ApiError.AUTH_FAILED;
@@ -63,15 +63,15 @@ public final class ApiErrors {
   }
 
   /// Maps a request that failed or whose outcome is unknown.
-  public static ApiError of(Answer.Refused refused) {
-    return switch (refused) {
+  public static ApiError of(Answer.Rejected rejected) {
+    return switch (rejected) {
       case Answer.TooManyRequests _ -> ApiError.TOO_MANY_REQUESTS;
       case Answer.NeverProposed _ -> ApiError.DEADLINE_EXCEEDED;
       case Answer.TimedOut(Answer.Cause cause) -> timedOut(cause);
       case Answer.NotLeader _ -> ApiError.NOT_LEADER;
       case Answer.BadTransferee _ -> ApiError.BAD_TRANSFEREE;
       case Answer.TransferTimedOut _ -> ApiError.TRANSFER_TIMED_OUT;
-      case Answer.MembershipRefused(MembershipRefusal reason) -> of(reason);
+      case Answer.MembershipRejected(MembershipRejection reason) -> of(reason);
       case Answer.Stopped _ -> ApiError.STOPPED;
     };
   }
@@ -84,7 +84,7 @@ public final class ApiErrors {
     };
   }
 
-  private static ApiError of(MembershipRefusal reason) {
+  private static ApiError of(MembershipRejection reason) {
     return switch (reason) {
       case MEMBER_NOT_FOUND -> ApiError.MEMBER_NOT_FOUND;
       case MEMBER_EXISTS -> ApiError.MEMBER_EXISTS;

@@ -3,7 +3,7 @@ package io.kvorum.node.server.api;
 import io.grpc.Context;
 import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.auth.Accounts;
-import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.AuthRejection;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.transport.rpc.ApiError;
 import java.util.function.Function;
@@ -40,15 +40,15 @@ public sealed interface ClientIdentity {
   }
 
   /// Returns the error that denies the caller's request, or null if it is allowed.
-  default @Nullable ApiError refusal(
-      Accounts accounts, Function<Access, @Nullable AuthRefusal> want) {
+  default @Nullable ApiError rejection(
+      Accounts accounts, Function<Access, @Nullable AuthRejection> want) {
     if (!accounts.enabled()) {
       return null;
     }
     return switch (this) {
       case BadToken _ -> ApiError.INVALID_AUTH_TOKEN;
       case Known(Identity identity, _) -> {
-        AuthRefusal reason = want.apply(Access.of(accounts, identity));
+        AuthRejection reason = want.apply(Access.of(accounts, identity));
         yield reason == null ? null : ApiErrors.of(reason);
       }
     };

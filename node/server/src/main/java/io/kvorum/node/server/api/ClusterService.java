@@ -6,7 +6,7 @@ import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.MemberRecord;
-import io.kvorum.node.core.replica.MembershipRefusal;
+import io.kvorum.node.core.replica.MembershipRejection;
 import io.kvorum.node.core.replica.MembershipRequest;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
@@ -132,8 +132,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
           protected void answered(Answer answer) {
             long leader = raft.leaderId();
             boolean elsewhere =
-                answer instanceof Answer.MembershipRefused(MembershipRefusal reason)
-                    && reason == MembershipRefusal.NOT_LEADER;
+                answer instanceof Answer.MembershipRejected(MembershipRejection reason)
+                    && reason == MembershipRejection.NOT_LEADER;
             if (elsewhere && leader != 0 && leader != raft.memberId()) {
               askLeader(leader, request.getID(), this);
             } else {

@@ -6,6 +6,6 @@ import io.kvorum.node.core.raft.MemberId;
 /// take its proposals, and no longer tell it what became of earlier ones.
 public interface Departures {
   /// Has the member send its clients away, then runs `removal` on any thread. It also runs it if
-  /// the member does not answer in time, and at once if the removal is going to be refused.
+  /// the member does not answer in time, and at once if the removal is going to be rejected.
   void before(MemberId member, Runnable removal);
 }

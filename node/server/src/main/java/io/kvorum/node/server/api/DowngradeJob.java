@@ -22,7 +22,7 @@ public final class DowngradeJob {
 
   /// How to handle a request.
   public sealed interface Decision {
-    record Refused(ApiError error) implements Decision {}
+    record Rejected(ApiError error) implements Decision {}
 
     /// The request succeeds without a change.
     record Granted() implements Decision {}
@@ -44,12 +44,12 @@ public final class DowngradeJob {
     return switch (request.getAction()) {
       case VALIDATE -> validate(request, clusterVersion, inFlight);
       case ENABLE ->
-          validate(request, clusterVersion, inFlight) instanceof Decision.Refused refused
-              ? refused
+          validate(request, clusterVersion, inFlight) instanceof Decision.Rejected rejected
+              ? rejected
               : change(Bytes.utf8(minor(request.getVersion()) + ".0"));
       case CANCEL ->
-          inFlight.isPresent() ? change(null) : new Decision.Refused(ApiError.NO_DOWNGRADE);
-      case UNRECOGNIZED -> new Decision.Refused(ApiError.UNKNOWN_METHOD);
+          inFlight.isPresent() ? change(null) : new Decision.Rejected(ApiError.NO_DOWNGRADE);
+      case UNRECOGNIZED -> new Decision.Rejected(ApiError.UNKNOWN_METHOD);
     };
   }
 
@@ -61,16 +61,16 @@ public final class DowngradeJob {
       DowngradeRequest request, String clusterVersion, Optional<String> inFlight) {
     String target = minor(request.getVersion());
     if (target.isEmpty()) {
-      return new Decision.Refused(ApiError.WRONG_DOWNGRADE_FORMAT);
+      return new Decision.Rejected(ApiError.WRONG_DOWNGRADE_FORMAT);
     }
     if (clusterVersion.isEmpty()) {
-      return new Decision.Refused(ApiError.NO_CLUSTER_VERSION);
+      return new Decision.Rejected(ApiError.NO_CLUSTER_VERSION);
     }
     if (!target.equals(minorBefore(clusterVersion))) {
-      return new Decision.Refused(ApiError.INVALID_DOWNGRADE_TARGET);
+      return new Decision.Rejected(ApiError.INVALID_DOWNGRADE_TARGET);
     }
     return inFlight.isPresent()
-        ? new Decision.Refused(ApiError.DOWNGRADE_IN_PROGRESS)
+        ? new Decision.Rejected(ApiError.DOWNGRADE_IN_PROGRESS)
         : new Decision.Granted();
   }
 

@@ -10,7 +10,7 @@ import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.codec.CommandCodec;
-import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.AuthRejection;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.CommandCheck;
 import io.kvorum.node.core.kv.model.Operation;
@@ -99,9 +99,9 @@ public final class KvService implements BindableService {
 
   public void rangeStream(RangeRequest request, StreamObserver<RangeStreamResponse> client) {
     backend.counters().ranges.increment();
-    String refusal = RangeStream.refusal(request);
-    if (!refusal.isEmpty()) {
-      client.onError(Status.UNIMPLEMENTED.withDescription(refusal).asRuntimeException());
+    String rejection = RangeStream.rejection(request);
+    if (!rejection.isEmpty()) {
+      client.onError(Status.UNIMPLEMENTED.withDescription(rejection).asRuntimeException());
       return;
     }
     readable(request, client)
@@ -122,9 +122,9 @@ public final class KvService implements BindableService {
       client.onError(unreadable.error().exception());
       return Optional.empty();
     }
-    Optional<Outcome.Failure> refusal = CommandCheck.refusal(query);
-    if (refusal.isPresent()) {
-      client.onError(ApiErrors.of(refusal.get()).exception());
+    Optional<Outcome.Failure> rejection = CommandCheck.rejection(query);
+    if (rejection.isPresent()) {
+      client.onError(ApiErrors.of(rejection.get()).exception());
       return Optional.empty();
     }
     if (!request.getSerializable() && raft.isLearner()) {
@@ -197,9 +197,9 @@ public final class KvService implements BindableService {
   }
 
   private void readOnly(Command.Txn txn, boolean serializable, StreamObserver<TxnResponse> client) {
-    Optional<Outcome.Failure> refusal = CommandCheck.refusal(txn, maxTxnOperations);
-    if (refusal.isPresent()) {
-      client.onError(ApiErrors.of(refusal.get()).exception());
+    Optional<Outcome.Failure> rejection = CommandCheck.rejection(txn, maxTxnOperations);
+    if (rejection.isPresent()) {
+      client.onError(ApiErrors.of(rejection.get()).exception());
       return;
     }
     int bytes = TxnWork.of(txn).bytes();
@@ -217,7 +217,7 @@ public final class KvService implements BindableService {
           }
 
           @Override
-          protected @Nullable AuthRefusal refusal(Access access, ReadView view) {
+          protected @Nullable AuthRejection rejection(Access access, ReadView view) {
             return access.readOnly(kept.get());
           }
 
@@ -370,9 +370,9 @@ public final class KvService implements BindableService {
   }
 
   private void propose(Command command, UnaryCall<?> call) {
-    Optional<Outcome.Failure> refusal = CommandCheck.refusal(command, maxTxnOperations);
-    if (refusal.isPresent()) {
-      call.fail(ApiErrors.of(refusal.get()));
+    Optional<Outcome.Failure> rejection = CommandCheck.rejection(command, maxTxnOperations);
+    if (rejection.isPresent()) {
+      call.fail(ApiErrors.of(rejection.get()));
     } else {
       admission.propose(command, call);
     }

@@ -3,7 +3,7 @@ package io.kvorum.node.server.api;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.codec.CommandCodec;
-import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.AuthRejection;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
@@ -139,7 +139,7 @@ final class LateResponse<T> extends ViewRead<T> {
 
   /// The permissions were checked when the write was applied.
   @Override
-  protected @Nullable AuthRefusal refusal(Access access, ReadView view) {
+  protected @Nullable AuthRejection rejection(Access access, ReadView view) {
     return null;
   }
 

@@ -15,13 +15,13 @@ import io.kvorum.node.transport.internals.RawMetadata;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.Methods;
-import io.kvorum.node.transport.rpc.StreamRefusal;
+import io.kvorum.node.transport.rpc.StreamRejection;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /// Rejects a call before its handler runs if a learner does not serve the method, if the client
 /// requires a leader and there is none, or if the client's API version is not UTF-8. A stuck member
-/// refuses keep-alive streams.
+/// rejects keep-alive streams.
 public final class PreconditionInterceptor implements ServerInterceptor {
   /// Whether the client requires a leader for this call.
   static final Context.Key<Boolean> LEADER_REQUIRED =
@@ -60,15 +60,15 @@ public final class PreconditionInterceptor implements ServerInterceptor {
       ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
     var method = call.getMethodDescriptor();
     if (raft.isLearner() && !Methods.named(method.getFullMethodName()).servedByLearner()) {
-      return refused(call, ApiError.LEARNER_CANNOT_SERVE);
+      return rejected(call, ApiError.LEARNER_CANNOT_SERVE);
     }
     if (!hasTextVersion(headers)) {
-      return refused(call, ApiError.INVALID_CLIENT_API_VERSION);
+      return rejected(call, ApiError.INVALID_CLIENT_API_VERSION);
     }
     boolean renews = method.getFullMethodName().equals(KEEP_ALIVE);
     if (renews) {
       streams.cameBack(memory.current().host());
-      if (isStuck.getAsBoolean() && StreamRefusal.maybeRefuse(call, headers)) {
+      if (isStuck.getAsBoolean() && StreamRejection.maybeReject(call, headers)) {
         return new ServerCall.Listener<>() {};
       }
     }
@@ -79,7 +79,7 @@ public final class PreconditionInterceptor implements ServerInterceptor {
     // etcd's Go client logs in before each stream, with the headers of that stream.
     boolean isForwarded = renews || method.getFullMethodName().equals(LOGIN);
     if ((isForwarded ? leaderForLeases.getAsLong() : raft.leaderId()) == 0) {
-      return refused(call, ApiError.NO_LEADER);
+      return rejected(call, ApiError.NO_LEADER);
     }
     return method.getType() == MethodDescriptor.MethodType.UNARY
         ? next.startCall(call, headers)
@@ -92,7 +92,7 @@ public final class PreconditionInterceptor implements ServerInterceptor {
     return version == null || ByteString.copyFrom(version).isValidUtf8();
   }
 
-  private static <Q, S> ServerCall.Listener<Q> refused(ServerCall<Q, S> call, ApiError error) {
+  private static <Q, S> ServerCall.Listener<Q> rejected(ServerCall<Q, S> call, ApiError error) {
     call.close(error.status(), new Metadata());
     return new ServerCall.Listener<>() {};
   }

@@ -5,7 +5,7 @@ import com.google.protobuf.TextFormat;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.auth.Access;
-import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.AuthRejection;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
@@ -46,7 +46,7 @@ final class RangeCall extends ViewRead<EncodedRange> {
   }
 
   @Override
-  protected @Nullable AuthRefusal refusal(Access access, ReadView view) {
+  protected @Nullable AuthRejection rejection(Access access, ReadView view) {
     return access.query(query);
   }
 
@@ -97,7 +97,7 @@ final class RangeCall extends ViewRead<EncodedRange> {
   @Override
   public void fail(ApiError error) {
     super.fail(error);
-    backend.counters().rangesRefused.took(System.nanoTime() - beganNanos);
+    backend.counters().rangesRejected.took(System.nanoTime() - beganNanos);
   }
 
   /// The range in the notation of etcd's log.

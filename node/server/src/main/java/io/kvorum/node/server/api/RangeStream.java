@@ -54,7 +54,7 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
   }
 
   /// Returns why a request cannot be streamed, or the empty string if it can.
-  static String refusal(RangeRequest request) {
+  static String rejection(RangeRequest request) {
     boolean byKey = request.getSortTarget() == RangeRequest.SortTarget.KEY;
     if (!byKey || request.getSortOrder() == RangeRequest.SortOrder.DESCEND) {
       return "RangeStream does not support custom sort orders";
@@ -131,10 +131,10 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
   /// Sends the next chunk. Returns false if it was the last one.
   private boolean sendPiece() {
     try (ReadView view = backend.retainView()) {
-      ApiError refusal =
-          total < 0 ? caller.refusal(view.accounts(), access -> access.query(rest)) : null;
-      if (refusal != null) {
-        fail(refusal);
+      ApiError rejection =
+          total < 0 ? caller.rejection(view.accounts(), access -> access.query(rest)) : null;
+      if (rejection != null) {
+        fail(rejection);
         return false;
       }
       long revision = rest.revision() > 0 ? rest.revision() : view.revision();

@@ -17,7 +17,7 @@ import java.util.function.LongSupplier;
 /// A read cannot be interrupted, and may take seconds. So a spare thread serves the tenants that
 /// find all others taken.
 public final class Readers implements AutoCloseable {
-  /// A connection with fewer waiting reads is not refused for their number.
+  /// A connection with fewer waiting reads is not rejected for their number.
   private static final int LIGHT_CLIENT_READS = 100;
 
   /// A read pays for waiting for the disk, but only up to this multiple of its CPU time. After a

@@ -74,9 +74,9 @@ public abstract class UnaryCall<T> extends PendingCall {
   protected void answered(Answer answer) {
     switch (answer) {
       case Answer.TooManyRequests _ when mayReadAgain() -> connection.retry(this::submitRead);
-      case Answer.Refused refused -> {
-        refusals().increment();
-        fail(ApiErrors.of(refused));
+      case Answer.Rejected rejected -> {
+        rejections().increment();
+        fail(ApiErrors.of(rejected));
       }
       case Answer.Applied(Outcome.Failure failure) -> fail(ApiErrors.of(failure));
       case Answer.Applied(Outcome.AnswerOmitted _) -> fail(ApiError.ANSWER_LEFT_OUT);
@@ -114,7 +114,7 @@ public abstract class UnaryCall<T> extends PendingCall {
   }
 
   /// The counter to increment when the replica rejects this call.
-  protected LongAdder refusals() {
+  protected LongAdder rejections() {
     return backend.counters().proposalsFailed;
   }
 

@@ -5,7 +5,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.auth.Access;
-import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.AuthRejection;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.read.ReadView;
@@ -89,7 +89,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   protected abstract long maxRows(ReadView view);
 
   /// Checks permissions against the same view that is read. Returns null if the read is allowed.
-  protected abstract @Nullable AuthRefusal refusal(Access access, ReadView view);
+  protected abstract @Nullable AuthRejection rejection(Access access, ReadView view);
 
   protected abstract Outcome read(ReadView view, ResponseBudget room);
 
@@ -129,7 +129,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   }
 
   @Override
-  protected LongAdder refusals() {
+  protected LongAdder rejections() {
     return backend.counters().readsFailed;
   }
 
@@ -190,13 +190,13 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     if (!isOpen()) {
       return true;
     }
-    ApiError refusal =
+    ApiError rejection =
         view.accounts().enabled()
             ? (caller == null ? credentials.caller() : caller)
-                .refusal(view.accounts(), access -> refusal(access, view))
+                .rejection(view.accounts(), access -> rejection(access, view))
             : null;
-    if (refusal != null) {
-      fail(refusal);
+    if (rejection != null) {
+      fail(rejection);
       return true;
     }
     Reservation room = memory.upTo(maxBytes);

@@ -6,7 +6,7 @@ import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.ArchiveCommand;
-import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.AuthRejection;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.CommandCheck;
 import io.kvorum.node.core.kv.model.Identity;
@@ -68,10 +68,10 @@ public final class WriteAdmission implements StateObserver {
 
   /// Decides whether the store has room for a command.
   public interface Space {
-    @Nullable ApiError refusal(Command command);
+    @Nullable ApiError rejection(Command command);
 
     /// The same for a write that counts this much against the quota.
-    @Nullable ApiError refusal(long cost);
+    @Nullable ApiError rejection(long cost);
   }
 
   /// Where a write is. One thread at a time moves it on.
@@ -178,10 +178,10 @@ public final class WriteAdmission implements StateObserver {
     while (!next.isEmpty()) {
       var successors = new ArrayList<Write>();
       for (Write write : next) {
-        ApiError refusal = write.refusalAtItsTurn();
-        if (refusal != null) {
+        ApiError rejection = write.rejectionAtItsTurn();
+        if (rejection != null) {
           successors.addAll(scheduler.finish(write.ticket(), 0, 0, 0));
-          write.fail(refusal);
+          write.fail(rejection);
         } else {
           write.propose();
         }
@@ -233,10 +233,10 @@ public final class WriteAdmission implements StateObserver {
 
     void check(Command command) {
       quotaCost = Quota.cost(command);
-      ApiError refusal = space.refusal(command);
-      refusal = refusal == null ? encode(command) : refusal;
-      if (refusal != null) {
-        fail(refusal);
+      ApiError rejection = space.rejection(command);
+      rejection = rejection == null ? encode(command) : rejection;
+      if (rejection != null) {
+        fail(rejection);
       } else if (DryRun.isNeeded(inner(command))) {
         measureOn(backend.slowReaders());
       } else if (maybeEstimate(inner(command))) {
@@ -296,12 +296,12 @@ public final class WriteAdmission implements StateObserver {
       Command command = inner(named);
       try (ReadView view = backend.retainView()) {
         // Permissions are checked later. This only keeps unknown callers from causing work.
-        ApiError refusal =
+        ApiError rejection =
             named instanceof Command.OnBehalf(Identity user, _)
-                ? new ClientIdentity.Known(user).refusal(view.accounts(), Access::anyUser)
+                ? new ClientIdentity.Known(user).rejection(view.accounts(), Access::anyUser)
                 : null;
-        if (refusal != null) {
-          fail(refusal);
+        if (rejection != null) {
+          fail(rejection);
         } else if (DryRun.isTooMuchWork(command, view)) {
           fail(ApiError.TOO_MUCH_WORK);
         } else {
@@ -337,11 +337,11 @@ public final class WriteAdmission implements StateObserver {
     }
 
     /// The writes ahead of it may have used up the room that it found on arrival.
-    @Nullable ApiError refusalAtItsTurn() {
+    @Nullable ApiError rejectionAtItsTurn() {
       if (!call.isOpen()) {
         return ApiError.DEADLINE_EXCEEDED;
       }
-      return exceedsAccounts() ? ApiError.TOO_MANY_ACCOUNTS : space.refusal(quotaCost);
+      return exceedsAccounts() ? ApiError.TOO_MANY_ACCOUNTS : space.rejection(quotaCost);
     }
 
     private boolean exceedsAccounts() {
@@ -394,8 +394,8 @@ public final class WriteAdmission implements StateObserver {
           };
       proposeAll(scheduler.finish(ticket(), stored, copiedBytes, returned));
       if (unnamed != null
-          && answer instanceof Answer.Applied(Outcome.Unauthorized(AuthRefusal reason))
-          && reason == AuthRefusal.USER_EMPTY
+          && answer instanceof Answer.Applied(Outcome.Unauthorized(AuthRejection reason))
+          && reason == AuthRejection.USER_EMPTY
           && backend.accounts().enabled()) {
         enter(State.CHECKING);
         call.memory.reset();

@@ -14,7 +14,7 @@ import java.util.Optional;
 ///
 /// @param identity its ids and name
 /// @param bootstrapMode how it gets its first log entry
-/// @param folders where its files are
+/// @param directories where its files are
 /// @param peers how it listens to and dials other members
 /// @param advertiseClientUrls the client URLs that it publishes
 /// @param timing its tick and timeouts
@@ -27,7 +27,7 @@ import java.util.Optional;
 public record MemberConfig(
     Identity identity,
     BootstrapMode bootstrapMode,
-    Folders folders,
+    Directories directories,
     Peers peers,
     List<String> advertiseClientUrls,
     NodeConfig.Timing timing,
@@ -75,12 +75,12 @@ public record MemberConfig(
     record Resume(boolean alone) implements BootstrapMode {}
   }
 
-  /// The three folders of the data directory. They exist and are locked by this process.
+  /// The three subdirectories of the data directory. They exist and are locked by this process.
   ///
   /// @param log the log's segment files
   /// @param state the state machine's store
   /// @param received the files of an incoming snapshot
-  public record Folders(Path log, Path state, Path received) {}
+  public record Directories(Path log, Path state, Path received) {}
 
   /// The settings for peer connections.
   ///

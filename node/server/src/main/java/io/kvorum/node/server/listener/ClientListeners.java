@@ -21,8 +21,8 @@ public interface ClientListeners {
       LocalStatus status,
       Predicate<HttpCall> isRoot);
 
-  /// Asks all clients to finish their calls and leave, and refuses new ones for this long.
-  void drain(long refuseMillis);
+  /// Asks all clients to finish their calls and leave, and rejects new ones for this long.
+  void drain(long rejectMillis);
 
   /// Whether all clients have left after a [#drain]. It may block briefly.
   ///

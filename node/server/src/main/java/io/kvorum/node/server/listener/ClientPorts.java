@@ -181,8 +181,8 @@ public final class ClientPorts implements ClientListeners {
   }
 
   @Override
-  public void drain(long refuseMillis) {
-    ports.drain(refuseMillis);
+  public void drain(long rejectMillis) {
+    ports.drain(rejectMillis);
   }
 
   @Override

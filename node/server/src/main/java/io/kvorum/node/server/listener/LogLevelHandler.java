@@ -25,14 +25,14 @@ final class LogLevelHandler extends BufferedBody {
 
   @Override
   protected void tooLong() {
-    reply.answer(refusal("Invalid json body"));
+    reply.answer(rejection("Invalid json body"));
   }
 
   @Override
   protected void whole(byte[] body) {
     Matcher wanted = WANTED.matcher(new String(body, StandardCharsets.UTF_8));
     if (!wanted.matches()) {
-      reply.answer(refusal("Invalid json body"));
+      reply.answer(rejection("Invalid json body"));
       return;
     }
     Optional<Level> level = level(wanted.group(1));
@@ -40,7 +40,7 @@ final class LogLevelHandler extends BufferedBody {
     reply.answer(
         level.isPresent()
             ? HttpAnswer.empty(204)
-            : refusal("Invalid log level " + wanted.group(1)));
+            : rejection("Invalid log level " + wanted.group(1)));
   }
 
   /// Parses the level names of both etcd loggers, zap and capnslog.
@@ -55,7 +55,7 @@ final class LogLevelHandler extends BufferedBody {
         });
   }
 
-  private static HttpAnswer refusal(String why) {
+  private static HttpAnswer rejection(String why) {
     return HttpAnswer.of(
         400, HttpAnswer.JSON, "{\"message\":\"" + why.replaceAll("[^\\p{Alnum} ]", "?") + "\"}");
   }

@@ -128,7 +128,7 @@ final class MemberHttpHandler implements HttpHandler {
 
   private CompletableFuture<HttpAnswer> forClients(Scope.Clients clients, HttpCall call) {
     if (clients.gateway() != null && JsonGateway.isUnder(call.path())) {
-      return done(clients.gateway().refusal(call));
+      return done(clients.gateway().rejection(call));
     }
     if (clients.v2() != null && V2Api.isUnder(call.path())) {
       return clients.v2().answer(call);

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /// Does what the member's [Verdict] on its own health asks for. It runs on the Raft loop.
 ///
-/// A sick member keeps accepting connections, because a client may know no other.
+/// A degraded member keeps accepting connections, because a client may know no other.
 final class HealthEscalation {
   private static final Logger LOG = LoggerFactory.getLogger(HealthEscalation.class);
 
@@ -65,11 +65,11 @@ final class HealthEscalation {
     }
     String why = verdict.evidence().map(Evidence::describe).orElse("");
     switch (verdict.step()) {
-      case HEALTHY -> LOG.info("this member no longer counts as sick");
+      case HEALTHY -> LOG.info("this member no longer counts as degraded");
       case TRANSFER_LEADERSHIP ->
-          LOG.warn("this member is sick, and leaves the leadership to others: {}", why);
-      case UNREADY -> LOG.warn("this member is sick, and is not ready: {}", why);
-      case DRAIN -> LOG.warn("this member is sick, and sends its clients away: {}", why);
+          LOG.warn("this member is degraded, and leaves the leadership to others: {}", why);
+      case UNREADY -> LOG.warn("this member is degraded, and is not ready: {}", why);
+      case DRAIN -> LOG.warn("this member is degraded, and sends its clients away: {}", why);
     }
   }
 

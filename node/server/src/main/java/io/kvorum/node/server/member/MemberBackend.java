@@ -105,7 +105,7 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
 
   /// Only degradation fails a probe at once. Any other trouble may be that of all members.
   private Optional<Probe> unreadiness() {
-    return verdict.degradation().map(why -> new Probe.Unhealthy("this member is sick: " + why));
+    return verdict.degradation().map(why -> new Probe.Unhealthy("this member is degraded: " + why));
   }
 
   @Override
@@ -264,7 +264,8 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
     return probe.whenComplete((_, _) -> probes.remove(probe));
   }
 
-  /// A stall fills the queues of all members. Refusals in quick succession would empty the Service.
+  /// A stall fills the queues of all members. Rejections in quick succession would empty the
+  /// Service.
   private CompletableFuture<Probe> holdIfBusy(Probe result) {
     return result.equals(BUSY) && probes.size() < MAX_HELD_PROBES
         ? new CompletableFuture<Probe>()
@@ -284,8 +285,8 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
               @Override
               protected void answered(Answer answer) {
                 probe.complete(
-                    answer instanceof Answer.Refused refused
-                        ? new Probe.Unhealthy(ApiErrors.of(refused).text())
+                    answer instanceof Answer.Rejected rejected
+                        ? new Probe.Unhealthy(ApiErrors.of(rejected).text())
                         : probeLocally());
               }
             }));

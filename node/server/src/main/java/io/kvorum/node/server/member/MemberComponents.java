@@ -184,14 +184,14 @@ final class MemberComponents {
     long heapBytes = Runtime.getRuntime().maxMemory();
     var reserve =
         new DiskReserve(
-            config.folders().state().resolveSibling("RESERVE"), config.folders().state());
+            config.directories().state().resolveSibling("RESERVE"), config.directories().state());
     reserve.makeRoomForStart();
     StoreSettings settings =
         StoreSettings.forMember(config.memoryRequestBytes(), heapBytes)
-            .onDisk(DiskSpace.of(config.folders().state()).totalBytes(), reserve::makeRoomFor);
-    stateHolder = new StateHolder(config.folders().state(), settings, failed::accept);
+            .onDisk(DiskSpace.of(config.directories().state()).totalBytes(), reserve::makeRoomFor);
+    stateHolder = new StateHolder(config.directories().state(), settings, failed::accept);
     recovered = recover(config, stateHolder, reserve);
-    disk = new MemberDisk(config.folders(), stateHolder, reserve);
+    disk = new MemberDisk(config.directories(), stateHolder, reserve);
     views = new LatestView(stateHolder.current().kv().view());
     ClientMemory memory = listeners.memory();
     slowReaders = new Readers("slow-reader-", SLOW_READERS, memory);
@@ -240,7 +240,7 @@ final class MemberComponents {
     memory.count(() -> lessor.size() * LeaseService.LEASE_BYTES);
     snapshotSender =
         new SnapshotSender(
-            stateHolder, config.folders().received(), raftStage, pace, backend.counters());
+            stateHolder, config.directories().received(), raftStage, pace, backend.counters());
     network =
         new PeerNetwork(
             config,
@@ -257,7 +257,7 @@ final class MemberComponents {
     snapshotFetch =
         new SnapshotFetch(
             stateHolder,
-            config.folders().received(),
+            config.directories().received(),
             reserve,
             network,
             raftStage,

@@ -19,7 +19,7 @@ import io.kvorum.node.server.config.MemberConfig.BootstrapMode;
 import io.kvorum.node.storage.disk.DiskReserve;
 import io.kvorum.node.storage.disk.DiskSpace;
 import io.kvorum.node.storage.log.DiskLog;
-import io.kvorum.node.storage.log.SegmentFolder;
+import io.kvorum.node.storage.log.SegmentDirectory;
 import io.kvorum.node.transport.limits.OversizedEntries;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -70,15 +70,15 @@ final class MemberRecovery {
   }
 
   private static DiskLog openLog(MemberConfig config, KvStateMachine kv, DiskReserve reserve) {
-    var files = new SegmentFolder(config.folders().log(), () -> reserve.makeRoomFor(0));
-    var options = LogOptions.forDisk(DiskSpace.of(config.folders().log()).totalBytes());
+    var files = new SegmentDirectory(config.directories().log(), () -> reserve.makeRoomFor(0));
+    var options = LogOptions.forDisk(DiskSpace.of(config.directories().log()).totalBytes());
     var identity = new LogIdentity(config.identity().clusterId(), config.identity().memberId());
-    if (DiskLog.isIn(config.folders().log())) {
+    if (DiskLog.isIn(config.directories().log())) {
       return DiskLog.open(files, options, identity);
     }
     if (config.bootstrapMode() instanceof BootstrapMode.Resume
         || kv.appliedIndex() > InitialState.BOOTSTRAPPED.index()) {
-      throw new DamagedLogException(config.folders().log().toString(), 0, "there is no log");
+      throw new DamagedLogException(config.directories().log().toString(), 0, "there is no log");
     }
     return DiskLog.create(
         files, options, identity, new LogPosition(kv.appliedTerm(), kv.appliedIndex()));
@@ -97,7 +97,7 @@ final class MemberRecovery {
     var applied = new LogPosition(kv.appliedTerm(), kv.appliedIndex());
     Optional<LogPosition> installed = stateHolder.installedAt();
     HardState hardState =
-        LogAlignment.align(log, config.folders().log().toString(), applied, installed.orElse(null));
+        LogAlignment.align(log, config.directories().log().toString(), applied, installed.orElse(null));
     if (installed.isPresent()) {
       LOG.info("a snapshot at {} was installed; the log restarts after it", installed.get());
       stateHolder.logFollows(installed.get());

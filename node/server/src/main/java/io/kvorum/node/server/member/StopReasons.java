@@ -28,8 +28,8 @@ public final class StopReasons {
         case FeatureLevelException _ -> {
           return new StopReason.Newer(failure);
         }
-        case IncompatibleLogException refused -> {
-          return of(refused, failure);
+        case IncompatibleLogException rejected -> {
+          return of(rejected, failure);
         }
         case StoreFailure store -> {
           return of(store, failure);
@@ -80,8 +80,8 @@ public final class StopReasons {
     return new StartFailure(ExitCode.INTERNAL, "a bug in Kvorum: " + failure, failure);
   }
 
-  private static StopReason of(IncompatibleLogException refused, Throwable failure) {
-    return switch (refused.reason()) {
+  private static StopReason of(IncompatibleLogException rejected, Throwable failure) {
+    return switch (rejected.reason()) {
       case NEWER_FORMAT -> new StopReason.Newer(failure);
       case NOT_OURS -> new StopReason.Damaged(failure);
     };
@@ -100,8 +100,8 @@ public final class StopReasons {
   public static StartFailure atStart(RuntimeException failure) {
     return switch (failure) {
       case StartFailure known -> known;
-      case IncompatibleLogException refused
-          when refused.reason() == IncompatibleLogException.Reason.NOT_OURS ->
+      case IncompatibleLogException rejected
+          when rejected.reason() == IncompatibleLogException.Reason.NOT_OURS ->
           new StartFailure(ExitCode.IDENTITY_LOST, String.valueOf(failure.getMessage()), failure);
       default -> explain(of(failure));
     };

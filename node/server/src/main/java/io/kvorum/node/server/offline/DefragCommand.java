@@ -3,7 +3,7 @@ package io.kvorum.node.server.offline;
 import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.server.cluster.bootstrap.DataDirectory;
 import io.kvorum.node.server.cluster.bootstrap.ReadOnlyDirectory;
-import io.kvorum.node.server.cluster.raftsnapshot.StateFolder;
+import io.kvorum.node.server.cluster.raftsnapshot.StateDirectory;
 import io.kvorum.node.server.cluster.raftsnapshot.StateHolder;
 import io.kvorum.node.server.offline.OfflineCommand.Report;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
@@ -34,14 +34,14 @@ final class DefragCommand {
     ReadOnlyDirectory found =
         ReadOnlyDirectory.find(data, log).orElseThrow(() -> InspectCommands.empty(data));
     try (DataDirectory _ = DataDirectory.open(data, log)) {
-      Path folder = found.folders().state();
+      Path directory = found.directories().state();
       // Opening would create an empty state, and so hide that it is lost.
-      if (new StateFolder(folder).findNewest().isEmpty()) {
-        throw ReplayedMember.missing("state", folder);
+      if (new StateDirectory(directory).findNewest().isEmpty()) {
+        throw ReplayedMember.missing("state", directory);
       }
       progress.begin("defragmenting");
       var state =
-          new StateHolder(folder, StoreSettings.forHeap(Runtime.getRuntime().maxMemory()), _ -> {});
+          new StateHolder(directory, StoreSettings.forHeap(Runtime.getRuntime().maxMemory()), _ -> {});
       try {
         state.current().store().defragment();
       } finally {

@@ -181,9 +181,9 @@ final class InspectCommands {
     return table.toString();
   }
 
-  /// Refuses a place to write that lies in the member's directories, also by way of a link.
+  /// Rejects a place to write that lies in the member's directories, also by way of a link.
   private Path outside(Path path) {
-    for (Path own : List.of(data, directory.folders().log())) {
+    for (Path own : List.of(data, directory.directories().log())) {
       if (real(path).startsWith(real(own))) {
         throw OfflineFailure.invalid(
             "%s lies in %s, which must stay unchanged: choose a place outside it"

@@ -9,11 +9,11 @@ import io.kvorum.node.core.raft.HardState;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.replica.EntryApplier;
 import io.kvorum.node.server.cluster.bootstrap.ReadOnlyDirectory;
-import io.kvorum.node.server.cluster.raftsnapshot.StateFolder;
+import io.kvorum.node.server.cluster.raftsnapshot.StateDirectory;
 import io.kvorum.node.server.cluster.raftsnapshot.StateHolder;
 import io.kvorum.node.server.offline.OfflineFailure.Reason;
 import io.kvorum.node.storage.log.DiskLog;
-import io.kvorum.node.storage.log.SegmentFolder;
+import io.kvorum.node.storage.log.SegmentDirectory;
 import io.kvorum.node.storage.rocksdb.RocksStore;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
 import java.io.IOException;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// committed are included, because they may have been acknowledged.
 ///
 /// The member's directory is only read. The entries are applied to a copy of the state in a
-/// temporary folder, which needs room for their changes alone.
+/// temporary directory, which needs room for their changes alone.
 ///
 /// @param view the state after the last entry
 /// @param appliedIndex the last entry in the state on disk
@@ -39,16 +39,16 @@ record ReplayedMember(ReadView view, HardState hardState, long appliedIndex) {
   /// Where to read a member from.
   ///
   /// @param running whether the member is writing to the directory
-  /// @param workDirectory where the temporary folder goes
+  /// @param workDirectory where the temporary directory goes
   record Source(ReadOnlyDirectory directory, boolean running, Path workDirectory) {}
 
   /// Replays the member and passes it to `reader`. The view is closed afterwards.
   static <T> T read(Source source, ProgressLines progress, Function<ReplayedMember, T> reader) {
-    Path states = source.directory().folders().state();
-    Path state = new StateFolder(states).findNewest().orElseThrow(() -> missing("state", states));
+    Path states = source.directory().directories().state();
+    Path state = new StateDirectory(states).findNewest().orElseThrow(() -> missing("state", states));
     // The mark is read first and the log last: a running member changes them in the other order.
-    LogPosition installed = StateFolder.installedAt(state).orElse(null);
-    Path work = temporaryFolder(source.workDirectory());
+    LogPosition installed = StateDirectory.installedAt(state).orElse(null);
+    Path work = temporaryDirectory(source.workDirectory());
     try {
       RocksStore store =
           RocksStore.openCopy(state, work.resolve("state"), StoreSettings.forHeap(HEAP_BYTES));
@@ -63,7 +63,7 @@ record ReplayedMember(ReadView view, HardState hardState, long appliedIndex) {
         store.close();
       }
     } finally {
-      StateFolder.delete(work);
+      StateDirectory.delete(work);
     }
   }
 
@@ -98,22 +98,22 @@ record ReplayedMember(ReadView view, HardState hardState, long appliedIndex) {
 
   private static ReadOnlyLog openLog(Source source) {
     ReadOnlyDirectory directory = source.directory();
-    Path folder = directory.folders().log();
-    if (!Files.isDirectory(folder) || !DiskLog.isIn(folder)) {
-      throw missing("log (a member that ran with --wal-dir needs that flag here)", folder);
+    Path dir = directory.directories().log();
+    if (!Files.isDirectory(dir) || !DiskLog.isIn(dir)) {
+      throw missing("log (a member that ran with --wal-dir needs that flag here)", dir);
     }
     var identity =
         new LogIdentity(directory.identity().clusterId(), directory.identity().memberId());
-    return new ReadOnlyLog(SegmentFolder.forReading(folder), identity, source.running());
+    return new ReadOnlyLog(SegmentDirectory.forReading(dir), identity, source.running());
   }
 
-  static OfflineFailure missing(String what, Path folder) {
+  static OfflineFailure missing(String what, Path dir) {
     return new OfflineFailure(
         Reason.DAMAGED,
-        "%s holds no %s: use another member's directory, or a backup".formatted(folder, what));
+        "%s holds no %s: use another member's directory, or a backup".formatted(dir, what));
   }
 
-  private static Path temporaryFolder(Path parent) {
+  private static Path temporaryDirectory(Path parent) {
     try {
       return Files.createTempDirectory(Files.createDirectories(parent), "kvorum-replay");
     } catch (IOException e) {

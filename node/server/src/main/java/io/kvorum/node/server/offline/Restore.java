@@ -30,7 +30,7 @@ import io.kvorum.node.server.cluster.raftsnapshot.StateHolder;
 import io.kvorum.node.server.offline.OfflineFailure.Reason;
 import io.kvorum.node.standby.Phases;
 import io.kvorum.node.storage.log.DiskLog;
-import io.kvorum.node.storage.log.SegmentFolder;
+import io.kvorum.node.storage.log.SegmentDirectory;
 import io.kvorum.node.storage.rocksdb.RocksStore;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
 import java.io.IOException;
@@ -132,10 +132,10 @@ final class Restore {
     file.requireKeys();
     try (RestoreTarget target =
         RestoreTarget.begin(options.dataDirectory(), options.logDirectory(), member.identity())) {
-      ObjectNode result = createState(file, target.folders().state());
+      ObjectNode result = createState(file, target.directories().state());
       var identity = new LogIdentity(member.identity().clusterId(), member.identity().memberId());
       DiskLog.create(
-              new SegmentFolder(target.folders().log()),
+              new SegmentDirectory(target.directories().log()),
               LogOptions.DEFAULT,
               identity,
               InitialState.BOOTSTRAPPED)
@@ -145,9 +145,9 @@ final class Restore {
     }
   }
 
-  private ObjectNode createState(BackupContents file, Path folder) {
+  private ObjectNode createState(BackupContents file, Path directory) {
     var holder =
-        new StateHolder(folder, StoreSettings.forHeap(Runtime.getRuntime().maxMemory()), _ -> {});
+        new StateHolder(directory, StoreSettings.forHeap(Runtime.getRuntime().maxMemory()), _ -> {});
     try {
       RocksStore store = holder.current().store();
       ObjectNode result = fill(file, store);

@@ -6,7 +6,7 @@ import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.SyncingOutput;
 import io.kvorum.node.etcdformat.bolt.BoltImage;
 import io.kvorum.node.server.api.export.Backups;
-import io.kvorum.node.server.cluster.raftsnapshot.StateFolder;
+import io.kvorum.node.server.cluster.raftsnapshot.StateDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -36,7 +36,7 @@ record SavedBackup(long sizeBytes, String sha256) {
       try {
         SavedBackup saved = write(image, part, progress);
         Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
-        StateFolder.sync(file.toAbsolutePath().resolveSibling(""));
+        StateDirectory.sync(file.toAbsolutePath().resolveSibling(""));
         return saved;
       } finally {
         Files.deleteIfExists(part);

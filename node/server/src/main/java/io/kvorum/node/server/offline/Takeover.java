@@ -4,7 +4,7 @@ import io.kvorum.node.config.ExitCode;
 import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.server.cluster.bootstrap.AtomicFile;
 import io.kvorum.node.server.cluster.bootstrap.RestoredMember;
-import io.kvorum.node.server.cluster.raftsnapshot.StateFolder;
+import io.kvorum.node.server.cluster.raftsnapshot.StateDirectory;
 import io.kvorum.node.server.member.StopReasons;
 import io.kvorum.node.storage.log.DiskLog;
 import java.io.IOException;
@@ -79,7 +79,7 @@ public final class Takeover {
 
   private void restore(RestoredMember restored) throws IOException {
     if (Files.exists(staging)) {
-      StateFolder.delete(staging);
+      StateDirectory.delete(staging);
     }
     if (!log.startsWith(member) && Files.isDirectory(log) && DiskLog.isIn(log)) {
       throw StartFailure.configuration(
@@ -135,8 +135,8 @@ public final class Takeover {
     }
   }
 
-  private static List<Path> files(Path folder, String suffix) throws IOException {
-    try (Stream<Path> files = Files.list(folder)) {
+  private static List<Path> files(Path directory, String suffix) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
       return files.filter(file -> file.toString().endsWith(suffix)).toList();
     }
   }

@@ -95,17 +95,17 @@ public final class RaftStage {
     switch (fits ? requests.offer(request) : Mailbox.Offer.FULL) {
       case FIRST -> {
         if (failed.get()) {
-          requests.drain(late -> refuse(late, new Answer.Stopped()));
+          requests.drain(late -> reject(late, new Answer.Stopped()));
         } else {
           loop.execute(this::run);
         }
       }
       case QUEUED -> {}
-      case FULL -> refuse(request, new Answer.TooManyRequests());
+      case FULL -> reject(request, new Answer.TooManyRequests());
     }
   }
 
-  private static void refuse(Request request, Answer answer) {
+  private static void reject(Request request, Answer answer) {
     if (request.caller() instanceof PendingCall call) {
       call.settle(answer);
       call.eventLoop().execute(call::complete);
@@ -222,7 +222,7 @@ public final class RaftStage {
     Running with = running;
     if (with != null && failed.compareAndSet(false, true)) {
       with.replica().stop();
-      requests.drain(request -> refuse(request, new Answer.Stopped()));
+      requests.drain(request -> reject(request, new Answer.Stopped()));
       answers.flush();
     }
   }

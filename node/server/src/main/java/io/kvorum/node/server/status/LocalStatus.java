@@ -20,7 +20,7 @@ public interface LocalStatus {
   /// Completes within the request timeout.
   CompletableFuture<Probe> probe(boolean linearizable);
 
-  /// A linearizable probe that fails at once while the member is sick.
+  /// A linearizable probe that fails at once while the member is degraded.
   default CompletableFuture<Probe> probeReadiness() {
     return probe(true);
   }

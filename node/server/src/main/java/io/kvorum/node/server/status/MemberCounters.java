@@ -35,7 +35,7 @@ public final class MemberCounters {
   /// The latency of ranges, from request to response.
   public final DurationHistogram rangesAnswered = new DurationHistogram(0.0001, 20);
 
-  public final DurationHistogram rangesRefused = new DurationHistogram(0.0001, 20);
+  public final DurationHistogram rangesRejected = new DurationHistogram(0.0001, 20);
 
   /// The latency of successful puts, deletes and write transactions, from request to response.
   public final DurationHistogram writesAnswered = new DurationHistogram(0.0001, 20);

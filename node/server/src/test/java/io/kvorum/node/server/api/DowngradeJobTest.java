@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Which announcements of a downgrade are taken, and by which error the others are refused.
+/// Which announcements of a downgrade are taken, and by which error the others are rejected.
 final class DowngradeJobTest {
 
   private static DowngradeJob.Decision decide(
@@ -36,7 +36,7 @@ final class DowngradeJobTest {
     "CANCEL, '', 3.6, '', NO_DOWNGRADE",
     "UNRECOGNIZED, '', 3.6, '', UNKNOWN_METHOD",
   })
-  void refused(
+  void rejected(
       String action, String version, String clusterVersion, String inFlight, ApiError error) {
     DowngradeRequest.Builder request = DowngradeRequest.newBuilder().setVersion(version);
     if (action.equals("UNRECOGNIZED")) {
@@ -49,7 +49,7 @@ final class DowngradeJobTest {
                 request.build(),
                 clusterVersion,
                 Optional.of(inFlight).filter(target -> !target.isEmpty())))
-        .isEqualTo(new DowngradeJob.Decision.Refused(error));
+        .isEqualTo(new DowngradeJob.Decision.Rejected(error));
   }
 
   @Test

@@ -80,7 +80,7 @@ final class MessagesFuzzTest extends FuzzTarget {
     var store = FuzzedStore.of(filled.checkpoint());
     for (byte[] part : split(input)) {
       Command.Txn txn = CommandReader.txn(TxnRequest.parseFrom(part));
-      if (CommandCheck.refusal(txn, 128).isEmpty()) {
+      if (CommandCheck.rejection(txn, 128).isEmpty()) {
         assertThat(CommandCodec.decode(CommandCodec.encode(1, txn))).isEqualTo(txn);
         store.apply(txn);
         try (ReadView view = store.kv().view()) {

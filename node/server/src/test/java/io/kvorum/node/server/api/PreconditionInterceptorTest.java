@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// What clients say of themselves. gRPC's own libraries don't send what is refused here.
+/// What clients say of themselves. gRPC's own libraries don't send what is rejected here.
 final class PreconditionInterceptorTest {
 
   private static Metadata version(byte[] bytes) {

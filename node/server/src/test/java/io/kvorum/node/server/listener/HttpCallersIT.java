@@ -37,13 +37,13 @@ final class HttpCallersIT {
   private static final Path SCRIPT = Path.of("src/test/resources/http-callers.txt");
   private static final Pattern SERVES_HTTP = Pattern.compile("\\b(HttpCall|HttpExchange)\\b");
   private static final Pattern PATH = Pattern.compile("\"(/[a-z][\\w/.-]*)\"");
-  private static final Pattern REFUSAL =
+  private static final Pattern REJECTION =
       Pattern.compile("user name is empty|invalid auth token|permission denied|PermissionDenied");
 
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /// A path is whatever looks like one in a class that handles HTTP requests.
   @Test
@@ -85,7 +85,7 @@ final class HttpCallersIT {
     try (Program running =
             Program.ofThisModule("node")
                 .with(
-                    "--data-dir=" + folder.resolve("member"),
+                    "--data-dir=" + directory.resolve("member"),
                     cluster,
                     "--enable-v2",
                     "--bcrypt-cost=4")
@@ -102,12 +102,12 @@ final class HttpCallersIT {
                     "start",
                     "--endpoints=" + member,
                     "--listen-addr=" + address + ":2382")
-                .in(folder)
+                .in(directory)
                 .start();
         Program v2Proxy =
             Program.ofThisModule("node")
                 .with(
-                    "--proxy=on", "--name=proxy", "--data-dir=" + folder.resolve("proxy"), cluster)
+                    "--proxy=on", "--name=proxy", "--data-dir=" + directory.resolve("proxy"), cluster)
                 .with("--listen-client-urls=" + host + ":2383")
                 .start()) {
       Http.awaitOk(running, member + "/health", BOUND);
@@ -132,11 +132,11 @@ final class HttpCallersIT {
                       command.input(),
                       tokens.getOrDefault(caller, ""));
               if (!answer.matches("(?s)40[13] .*|404 404 page.*")
-                  && !REFUSAL.matcher(answer).find()) {
+                  && !REJECTION.matcher(answer).find()) {
                 admitted.add(caller + ":" + answer.substring(0, 3));
               }
             }
-            return admitted.isEmpty() ? "refused" : String.join(" ", admitted);
+            return admitted.isEmpty() ? "rejected" : String.join(" ", admitted);
           });
     }
   }

@@ -37,11 +37,11 @@ final class IrregularCertificatesIT {
           "stranger middle ca",
           "middle server ca stranger");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void allOfThem_areServedWith() throws Exception {
-    var certificates = new Certificates(folder);
+    var certificates = new Certificates(directory);
     certificates.authority("stranger");
     certificates.openssl("req", "-new", "-key", "stranger.key", "-subj", "/CN=middle", "-out", "m");
     sign(certificates, "m", "ca.crt", "ca.key", "middle.crt", "basicConstraints=critical,CA:TRUE");
@@ -71,9 +71,9 @@ final class IrregularCertificatesIT {
                 "subjectAltName=IP:" + address + (usage.isEmpty() ? "" : "\nkeyUsage=" + usage));
             var file = new StringBuilder();
             for (String name : ("server " + behind).split(" ", -1)) {
-              file.append(Files.readString(folder.resolve(name + ".crt")));
+              file.append(Files.readString(directory.resolve(name + ".crt")));
             }
-            Files.writeString(folder.resolve("shown.crt"), file);
+            Files.writeString(directory.resolve("shown.crt"), file);
           }
         }) {
       Program.Result result =
@@ -95,7 +95,7 @@ final class IrregularCertificatesIT {
       String to,
       String extensions)
       throws IOException {
-    Files.writeString(folder.resolve("extensions"), extensions + "\n");
+    Files.writeString(directory.resolve("extensions"), extensions + "\n");
     certificates.openssl(
         "x509",
         "-req",

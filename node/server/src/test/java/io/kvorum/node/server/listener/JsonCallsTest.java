@@ -107,7 +107,7 @@ final class JsonCallsTest {
   }
 
   @Test
-  void tooLongBody_isRefused() throws IOException {
+  void tooLongBody_isRejected() throws IOException {
     String tooLong = Base64.getEncoder().encodeToString(new byte[2_200_000]);
     assertThat(exchange(post("/v3/kv/put", "close", "{\"value\":\"" + tooLong + "\"}")))
         .startsWith("HTTP/1.1 429 ")
@@ -215,7 +215,7 @@ final class JsonCallsTest {
 
   /// What two servers in a row could read differently is no request.
   @Test
-  void ambiguousLength_isRefused() throws IOException {
+  void ambiguousLength_isRejected() throws IOException {
     assertThat(
             exchange(
                 "POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\nContent-Length: 30\r\n\r\n{}"))

@@ -28,8 +28,8 @@ final class KeyAlgorithmsIT {
         "EC -pkeyopt ec_paramgen_curve:P-384",
         "EC -pkeyopt ec_paramgen_curve:P-521"
       })
-  void memberAndClient_showOne(String algorithm, @TempDir Path folder) throws Exception {
-    var certificates = new Certificates(folder);
+  void memberAndClient_showOne(String algorithm, @TempDir Path directory) throws Exception {
+    var certificates = new Certificates(directory);
     certificates.issueWithKey("both", "DNS:member", "-algorithm " + algorithm);
     String certificate = certificates.file("both.crt");
     String key = certificates.file("both.key");

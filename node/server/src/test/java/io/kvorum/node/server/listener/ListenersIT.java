@@ -33,7 +33,7 @@ final class ListenersIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void clientThatConnectsWhileTheMemberStarts_isServed() throws IOException {
@@ -56,7 +56,7 @@ final class ListenersIT {
 
   @Test
   void plaintextAndTls_shareAPort_andUrlsGivenTwiceCountOnce() throws Exception {
-    var certificates = new Certificates(folder);
+    var certificates = new Certificates(directory);
     String port = "@address:" + ListenersFixture.PORT;
     try (var listeners =
         new ListenersFixture(
@@ -85,8 +85,8 @@ final class ListenersIT {
 
   @Test
   void unixSockets_serveClientsAndMetrics_andGoWithTheMember() throws Exception {
-    Path clients = folder.resolve("clients.sock");
-    Path metrics = folder.resolve("metrics.sock");
+    Path clients = directory.resolve("clients.sock");
+    Path metrics = directory.resolve("metrics.sock");
     leaveSocket(clients);
     try (var listeners =
         new ListenersFixture(

@@ -81,7 +81,7 @@ final class MalformedRequestsTest {
   }
 
   @Test
-  void garbage_isRefused() throws IOException {
+  void garbage_isRejected() throws IOException {
     assertThat(exchange("hello\r\n\r\n")).startsWith("HTTP/1.1 400 Bad Request");
     assertThat(exchange("PRI * HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.0 ");
     assertThat(exchange("\u0016\u0003\u0001\u0002\r\n\r\n")).as("TLS").isEmpty();
@@ -89,7 +89,7 @@ final class MalformedRequestsTest {
 
   /// A proxy before the member may see the end of such a body elsewhere.
   @Test
-  void bodyWithoutOneEnd_isRefused() throws IOException {
+  void bodyWithoutOneEnd_isRejected() throws IOException {
     for (String coding :
         List.of("xchunked", "identity, chunked", "chunked\r\nTransfer-Encoding: identity")) {
       assertThat(exchange("POST /health HTTP/1.1\r\nTransfer-Encoding: " + coding + "\r\n\r\n"))
@@ -109,7 +109,7 @@ final class MalformedRequestsTest {
 
   /// A proxy before the member may take such a request for another host's.
   @Test
-  void requestWithoutOneValidHost_isRefused() throws IOException {
+  void requestWithoutOneValidHost_isRejected() throws IOException {
     for (String hosts :
         List.of(
             "",
@@ -140,7 +140,7 @@ final class MalformedRequestsTest {
   }
 
   @Test
-  void tooMuch_isRefused() throws IOException {
+  void tooMuch_isRejected() throws IOException {
     String long9k = "x".repeat(9_000);
     assertThat(exchange("GET /" + long9k + " HTTP/1.1\r\nHost: a\r\n\r\n"))
         .startsWith("HTTP/1.1 414 ");

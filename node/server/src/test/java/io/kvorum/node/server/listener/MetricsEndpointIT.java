@@ -37,7 +37,7 @@ final class MetricsEndpointIT {
   private static final Pattern SAMPLE = Pattern.compile("(\\w+)(?:\\{(.*)\\})? \\S+");
   private static final Pattern LABEL = Pattern.compile("(\\w+)=\"");
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   /// A metric on a page; its labels are unknown while it has no sample.
   private record Metric(String type, Optional<String> labels) {}
@@ -130,7 +130,7 @@ final class MetricsEndpointIT {
   @Test
   void theTable_knowsEveryMetricOfEtcd() throws IOException {
     Map<String, Row> rows = rows();
-    try (var etcd = new EtcdServer(folder, "--metrics=extensive")) {
+    try (var etcd = new EtcdServer(directory, "--metrics=extensive")) {
       String page = Http.get("http://" + etcd.endpoint() + "/metrics").body();
       assertNumbers(page);
       metrics(page)
@@ -192,11 +192,11 @@ final class MetricsEndpointIT {
 
   @Test
   void volume_isTheFileSystemOfTheData() throws IOException {
-    try (var listeners = new ListenersFixture("http", "--data-dir=" + folder)) {
+    try (var listeners = new ListenersFixture("http", "--data-dir=" + directory)) {
       String page = Http.get(listeners.url("http") + "/metrics").body();
       double size = value(page, "kvorum_volume_size_bytes");
 
-      assertThat(size).isEqualTo((double) Files.getFileStore(folder).getTotalSpace());
+      assertThat(size).isEqualTo((double) Files.getFileStore(directory).getTotalSpace());
       assertThat(value(page, "kvorum_volume_available_bytes"))
           .isPositive()
           .isLessThanOrEqualTo(size);

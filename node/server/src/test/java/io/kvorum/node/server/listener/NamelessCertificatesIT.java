@@ -20,12 +20,12 @@ final class NamelessCertificatesIT {
   private static final Duration BOUND = Duration.ofMinutes(2);
   private static final String SPIFFE = "subjectAltName=critical,URI:spiffe://example.org/a";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @ParameterizedTest
   @ValueSource(strings = {"EC -pkeyopt group:P-256", "RSA", "ED25519"})
   void namelessCertificates_countLikeOthers(String algorithm) throws Exception {
-    var certificates = new Certificates(folder);
+    var certificates = new Certificates(directory);
     certificates.openssl(("genpkey -out own.key -algorithm " + algorithm).split(" ", -1));
     certificates.openssl("genpkey", "-out", "other.key", "-algorithm", "ED25519");
     selfSign(certificates, "root", "own.key", SPIFFE);
@@ -40,8 +40,8 @@ final class NamelessCertificatesIT {
     sign(certificates, "serving", "root.crt", "own.key", "2", "extendedKeyUsage=serverAuth");
     sign(certificates, "unknown", "root.crt", "own.key", "2", "1.2.3.4=critical,ASN1:NULL");
     Files.writeString(
-        folder.resolve("bundle.crt"),
-        Files.readString(folder.resolve("root.crt")) + Files.readString(folder.resolve("ca.crt")));
+        directory.resolve("bundle.crt"),
+        Files.readString(directory.resolve("root.crt")) + Files.readString(directory.resolve("ca.crt")));
 
     try (var listeners =
         new ListenersFixture(
@@ -81,7 +81,7 @@ final class NamelessCertificatesIT {
       String days,
       String extension)
       throws IOException {
-    Files.writeString(folder.resolve("extensions"), extension + "\n");
+    Files.writeString(directory.resolve("extensions"), extension + "\n");
     certificates.openssl(
         "x509 -req -in request -CA %s -CAkey %s -days %s -extfile extensions -out %s.crt"
             .formatted(issuer, key, days, name)
@@ -92,7 +92,7 @@ final class NamelessCertificatesIT {
   private String health(ListenersFixture listeners, String client) {
     return Program.command("curl", "-s", "--insecure", "--cert", client + ".crt")
         .with("--key", "own.key", listeners.url("https") + "/health")
-        .in(folder)
+        .in(directory)
         .run(BOUND)
         .output();
   }
@@ -106,7 +106,7 @@ final class NamelessCertificatesIT {
             "root.crt",
             "-key",
             "own.key")
-        .in(folder)
+        .in(directory)
         .run("GET /health HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII), BOUND)
         .output();
   }

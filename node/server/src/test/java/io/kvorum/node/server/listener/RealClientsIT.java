@@ -42,7 +42,7 @@ final class RealClientsIT {
   private static final String PUT_DONE =
       "{\"header\":{\"cluster_id\":\"193\",\"member_id\":\"1\",\"revision\":\"7\"}}";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void plaintext() {
@@ -64,7 +64,7 @@ final class RealClientsIT {
 
   @Test
   void tls() throws Exception {
-    var certificates = new Certificates(folder);
+    var certificates = new Certificates(directory);
     try (var listeners =
         new ListenersFixture(
             "https",
@@ -94,7 +94,7 @@ final class RealClientsIT {
 
   @Test
   void clientCertificates() throws Exception {
-    var certificates = new Certificates(folder);
+    var certificates = new Certificates(directory);
     certificates.issueRsa("alice", "DNS:alice.example");
     certificates.issue("bob", "DNS:bob.example");
     certificates.issue("carol", "DNS:carol.example");
@@ -118,9 +118,9 @@ final class RealClientsIT {
       assertThat(etcdctl(listeners, "https", credentials(certificates, "alice", "get", "whoami")))
           .endsWith("TLSv1.3 1\n");
       assertThat(curl(listeners, "https", curlCredentials(certificates, "alice"))).startsWith("200 2");
-      for (String refused : List.of("bob", "carol", "mallory")) {
-        assertThat(curlFailure(listeners, "https", curlCredentials(certificates, refused)))
-            .as(refused)
+      for (String rejected : List.of("bob", "carol", "mallory")) {
+        assertThat(curlFailure(listeners, "https", curlCredentials(certificates, rejected)))
+            .as(rejected)
             .isNotEmpty();
       }
       assertThat(curlFailure(listeners, "https", "--cacert", certificates.file("ca.crt"))).isNotEmpty();
@@ -129,8 +129,8 @@ final class RealClientsIT {
 
   /// etcd took revoked certificates on URLs for HTTP alone.
   @Test
-  void revokedCertificate_isRefusedOnUrlsForHttpAlone() throws Exception {
-    var certificates = new Certificates(folder);
+  void revokedCertificate_isRejectedOnUrlsForHttpAlone() throws Exception {
+    var certificates = new Certificates(directory);
     certificates.issue("alice", "DNS:alice.example");
     certificates.issue("carol", "DNS:carol.example");
     certificates.revoke("carol");
@@ -157,8 +157,8 @@ final class RealClientsIT {
 
   /// Of a session that is resumed the JDK asks no trust manager.
   @Test
-  void revokedCertificate_isRefusedInAResumedSession() throws Exception {
-    var certificates = new Certificates(folder);
+  void revokedCertificate_isRejectedInAResumedSession() throws Exception {
+    var certificates = new Certificates(directory);
     certificates.issue("carol", "DNS:carol.example");
     for (String version : List.of("-tls1_2", "-tls1_3")) {
       certificates.issue("alice", "DNS:alice.example");
@@ -176,7 +176,7 @@ final class RealClientsIT {
             .contains("Reused, TLS", "\"health\":\"true\"");
         certificates.revoke("alice");
         Await.until(
-            "the session is refused",
+            "the session is rejected",
             BOUND,
             () ->
                 !bodyHandler(listeners, certificates, version, "-sess_in", session).contains("health"));
@@ -217,7 +217,7 @@ final class RealClientsIT {
   /// Whoever connects and says nothing does not keep a place.
   @Test
   void silentConnection_isClosed_withTlsAndWithout() throws Exception {
-    var certificates = new Certificates(folder);
+    var certificates = new Certificates(directory);
     certificates.issue("server", "DNS:localhost");
     for (String scheme : List.of("http", "https")) {
       try (var listeners =
@@ -245,7 +245,7 @@ final class RealClientsIT {
         assertThat(json(listeners, "http", version)).as(version).isEqualTo(PUT_DONE);
       }
     }
-    var certificates = new Certificates(folder);
+    var certificates = new Certificates(directory);
     try (var listeners = secure(certificates)) {
       assertThat(json(listeners, "https", "--cacert", certificates.file("ca.crt"))).isEqualTo(PUT_DONE);
     }
@@ -255,7 +255,7 @@ final class RealClientsIT {
   void longJson_overHttp2() throws Exception {
     try (var listeners = new ListenersFixture("http")) {
       String value = Base64.getEncoder().encodeToString(new byte[1_500_000]);
-      Path body = folder.resolve("body.json");
+      Path body = directory.resolve("body.json");
       Files.writeString(body, "{\"key\":\"YQ==\",\"value\":\"" + value + "\"}");
       String http2 = "--http2-prior-knowledge";
       assertThat(post(listeners, "http", "put", "@" + body, http2)).isEqualTo(PUT_DONE);
@@ -269,9 +269,9 @@ final class RealClientsIT {
   /// The pair that a member makes itself encrypts, names the member's address, and stays.
   @Test
   void ownCertificate() throws Exception {
-    Path fixtures = folder.resolve("data/fixtures/client");
+    Path fixtures = directory.resolve("data/fixtures/client");
     String first;
-    try (var listeners = new ListenersFixture("https", "--auto-tls", "--data-dir=" + folder + "/data")) {
+    try (var listeners = new ListenersFixture("https", "--auto-tls", "--data-dir=" + directory + "/data")) {
       assertThat(curl(listeners, "https", "-k")).startsWith("200 2 ");
       assertThat(curl(listeners, "https", "--cacert", fixtures + "/cert.pem")).startsWith("200 2 ");
       assertThat(curlFailure(listeners, "https")).contains("certificate");
@@ -295,7 +295,7 @@ final class RealClientsIT {
     assertThat(shown.output())
         .contains("Issuer: O = kvorum", "ecdsa-with-SHA256", "IP Address:127.")
         .contains("TLS Web Server Authentication, TLS Web Client Authentication");
-    try (var listeners = new ListenersFixture("https", "--auto-tls", "--data-dir=" + folder + "/data")) {
+    try (var listeners = new ListenersFixture("https", "--auto-tls", "--data-dir=" + directory + "/data")) {
       assertThat(curl(listeners, "https", "-k")).startsWith("200 2 ");
       assertThat(Files.readString(fixtures.resolve("cert.pem"))).isEqualTo(first);
     }
@@ -303,7 +303,7 @@ final class RealClientsIT {
 
   @Test
   void chosenVersionsAndCiphers() throws Exception {
-    var certificates = new Certificates(folder);
+    var certificates = new Certificates(directory);
     String[] trust = {"--cacert", certificates.file("ca.crt")};
     try (var listeners =
         secure(
@@ -327,7 +327,7 @@ final class RealClientsIT {
   /// Renewal is noticed by those who connect; who is connected goes on.
   @Test
   void renewedCertificate_isShownToNewConnections() throws Exception {
-    var certificates = new Certificates(folder);
+    var certificates = new Certificates(directory);
     try (var listeners = secure(certificates)) {
       ManagedChannel channel =
           NettyChannelBuilder.forAddress(listeners.address, ListenersFixture.PORT)

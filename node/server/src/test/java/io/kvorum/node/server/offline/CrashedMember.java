@@ -20,8 +20,8 @@ import io.kvorum.node.core.raft.HardState;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.server.cluster.bootstrap.DataDirectory;
-import io.kvorum.node.server.cluster.raftsnapshot.StateFolder;
-import io.kvorum.node.storage.log.SegmentFolder;
+import io.kvorum.node.server.cluster.raftsnapshot.StateDirectory;
+import io.kvorum.node.storage.log.SegmentDirectory;
 import io.kvorum.node.storage.rocksdb.RocksStore;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
 import java.io.IOException;
@@ -58,12 +58,12 @@ final class CrashedMember {
     Path empty = history.save(data.resolveSibling(data.getFileName() + ".empty"));
     OfflineRun.of("restore-snapshot", empty, "--data-dir", data).success();
     directory = DataDirectory.open(data, data.resolve("member/log"));
-    store = open(new StateFolder(directory.folders().state()).newest());
+    store = open(new StateDirectory(directory.directories().state()).newest());
     kv = KvStateMachine.open(store);
     DataDirectory.Identity identity = directory.identity().orElseThrow();
     log =
         Log.open(
-            new SegmentFolder(directory.folders().log()),
+            new SegmentDirectory(directory.directories().log()),
             SMALL_SEGMENTS,
             new LogIdentity(identity.clusterId(), identity.memberId()),
             () -> {});
@@ -102,8 +102,8 @@ final class CrashedMember {
     }
   }
 
-  private static RocksStore open(Path folder) {
-    return RocksStore.open(folder, StoreSettings.DEFAULT, _ -> {});
+  private static RocksStore open(Path dir) {
+    return RocksStore.open(dir, StoreSettings.DEFAULT, _ -> {});
   }
 
   private void work() {
@@ -140,7 +140,7 @@ final class CrashedMember {
           receive(List.of(MemberHistory.entry(next(), MemberHistory.put("a", "never"))));
       case INSTALLING_A_SNAPSHOT -> {
         Path received = receive(history.addRandom(20, random));
-        new StateFolder(directory.folders().state())
+        new StateDirectory(directory.directories().state())
             .install(received, new LogPosition(MemberHistory.TERM, history.lastIndex()));
       }
       case APPLYING_A_WIDE_ENTRY -> applyPartly();
@@ -163,7 +163,7 @@ final class CrashedMember {
 
   private void tearTail() throws IOException {
     append(List.of(MemberHistory.entry(next(), MemberHistory.put("a", "never"))));
-    Path segment = newestSegment(directory.folders().log());
+    Path segment = newestSegment(directory.directories().log());
     byte[] bytes = Files.readAllBytes(segment);
     int last = bytes.length - 1;
     while (bytes[last] == 0) {
@@ -181,7 +181,7 @@ final class CrashedMember {
 
   /// Creates a state that is ahead of the log.
   private Path receive(List<Entry> ahead) {
-    Path received = directory.folders().received().resolve("snapshot");
+    Path received = directory.directories().received().resolve("snapshot");
     store.checkpoint(received);
     RocksStore copy = open(received);
     MemberHistory.apply(KvStateMachine.open(copy), ahead);

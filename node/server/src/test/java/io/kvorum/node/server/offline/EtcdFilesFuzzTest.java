@@ -42,7 +42,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.platform.commons.support.ReflectionSupport;
 
 /// The files of etcd: the pages of a backup, its rows, and the WAL that `etcdutl` restores. A
-/// backup is refused, or gives a store that works.
+/// backup is rejected, or gives a store that works.
 final class EtcdFilesFuzzTest extends FuzzTarget {
 
   private static final int PAGE_BYTES = 4_096;

@@ -3,7 +3,7 @@ package io.kvorum.node.server.offline;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.server.cluster.bootstrap.DataDirectory;
-import io.kvorum.node.server.cluster.raftsnapshot.StateFolder;
+import io.kvorum.node.server.cluster.raftsnapshot.StateDirectory;
 import io.kvorum.node.server.offline.CrashedMember.Moment;
 import io.kvorum.testkit.Seeds;
 import java.io.IOException;
@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// `inspect` and `save-snapshot` find a member's whole log, and leave its directory as it was.
 final class InspectCommandsTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @ParameterizedTest
   @EnumSource
@@ -29,11 +29,11 @@ final class InspectCommandsTest {
     Seeds.forEachSeed(
         1,
         (seed, random) -> {
-          Path data = folder.resolve("member" + seed);
+          Path data = directory.resolve("member" + seed);
           MemberHistory history = CrashedMember.create(data, moment, random);
           Map<Path, String> before = OfflineRun.fingerprint(data);
-          Path backup = folder.resolve("saved.db");
-          Path work = folder.resolve("work");
+          Path backup = directory.resolve("saved.db");
+          Path work = directory.resolve("work");
 
           var inspected =
               OfflineRun.of("inspect", "--data-dir", data, "--hash", "--work-dir", work);
@@ -46,7 +46,7 @@ final class InspectCommandsTest {
           assertThat(inspected.number("hash")).isEqualTo(history.hash());
           assertThat(saved.success().get("sha256").textValue())
               .isEqualTo(OfflineRun.sha256(backup));
-          Path restored = folder.resolve("restored" + seed);
+          Path restored = directory.resolve("restored" + seed);
           OfflineRun.of("restore-snapshot", backup, "--data-dir", restored).success();
           assertThat(OfflineRun.of("inspect", "--data-dir", restored, "--hash").number("hash"))
               .isEqualTo(history.hash());
@@ -56,7 +56,7 @@ final class InspectCommandsTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void corruptAlarm_isShown_ifItNamesThisMember(boolean isItsOwn) {
-    Path data = folder.resolve("data");
+    Path data = directory.resolve("data");
     CrashedMember.createWithAlarm(data, isItsOwn, new SplittableRandom(1));
 
     assertThat(OfflineRun.of("inspect", "--data-dir", data).success().has("corrupt"))
@@ -66,7 +66,7 @@ final class InspectCommandsTest {
   /// A stop or an election touches the log long after the last write that the member received.
   @Test
   void time_doesNotFollowTheFiles() throws IOException {
-    Path data = folder.resolve("data");
+    Path data = directory.resolve("data");
     var _ = CrashedMember.create(data, Moment.COMPACTING, new SplittableRandom(1));
     var before = OfflineRun.of("inspect", "--data-dir", data).success().get("time");
 
@@ -78,26 +78,26 @@ final class InspectCommandsTest {
   }
 
   @Test
-  void directoryWithoutAMember_isRefused() throws IOException {
-    Path data = folder.resolve("data");
-    refused(data, "NoData", "no member has stored data in " + data);
+  void directoryWithoutAMember_isRejected() throws IOException {
+    Path data = directory.resolve("data");
+    rejected(data, "NoData", "no member has stored data in " + data);
     assertThat(data).doesNotExist();
     DataDirectory.open(data, data.resolve("member/log")).close();
-    refused(data, "NoData", "no member has stored data");
+    rejected(data, "NoData", "no member has stored data");
     Files.createDirectory(data.resolve("member/snap"));
-    refused(data, "InvalidArgument", "contains etcd's data");
+    rejected(data, "InvalidArgument", "contains etcd's data");
   }
 
   /// Each defect is found before the one that was added before it.
   @Test
-  void damagedOrNewerDirectory_isRefused() throws IOException {
-    Path data = folder.resolve("data");
+  void damagedOrNewerDirectory_isRejected() throws IOException {
+    Path data = directory.resolve("data");
     var _ = CrashedMember.create(data, Moment.COMPACTING, new SplittableRandom(1));
     Path member = data.resolve("member");
     Files.delete(CrashedMember.newestSegment(member.resolve("log")));
-    refused(data, "Damaged", "lacks entry");
-    StateFolder.delete(member.resolve("log"));
-    refused(data, "Damaged", "--wal-dir");
+    rejected(data, "Damaged", "lacks entry");
+    StateDirectory.delete(member.resolve("log"));
+    rejected(data, "Damaged", "--wal-dir");
     try (Stream<Path> files = Files.walk(member.resolve("state"))) {
       for (Path table : files.filter(file -> file.toString().endsWith(".sst")).toList()) {
         byte[] bytes = Files.readAllBytes(table);
@@ -105,20 +105,20 @@ final class InspectCommandsTest {
         Files.write(table, bytes);
       }
     }
-    refused(data, "Damaged", "checksum mismatch");
-    StateFolder.delete(member.resolve("state"));
-    refused(data, "Damaged", "holds no state");
+    rejected(data, "Damaged", "checksum mismatch");
+    StateDirectory.delete(member.resolve("state"));
+    rejected(data, "Damaged", "holds no state");
     Files.writeString(member.resolve("IDENTITY"), "x");
-    refused(data, "Damaged", "IDENTITY is damaged");
+    rejected(data, "Damaged", "IDENTITY is damaged");
     Files.writeString(member.resolve("FORMAT"), "99");
-    refused(data, "InvalidArgument", "run a newer version");
+    rejected(data, "InvalidArgument", "run a newer version");
   }
 
   @Test
   void placeInsideTheDirectory_isNotWrittenTo() throws IOException {
-    Path data = folder.resolve("data");
+    Path data = directory.resolve("data");
     var _ = CrashedMember.create(data, Moment.WRITING_THE_LOG, new SplittableRandom(1));
-    Path link = Files.createSymbolicLink(folder.resolve("link"), data);
+    Path link = Files.createSymbolicLink(directory.resolve("link"), data);
     Map<Path, String> before = OfflineRun.fingerprint(data);
     OfflineRun.of("save-snapshot", link.resolve("x.db"), "--data-dir", data)
         .assertFailed("InvalidArgument", "must stay unchanged");
@@ -136,8 +136,8 @@ final class InspectCommandsTest {
     assertThat(run.result().toString()).hasSizeLessThan(3_500);
   }
 
-  private void refused(Path data, String reason, String message) {
-    Path backup = folder.resolve("never.db");
+  private void rejected(Path data, String reason, String message) {
+    Path backup = directory.resolve("never.db");
     OfflineRun.of("inspect", "--data-dir", data).assertFailed(reason, message);
     OfflineRun.of("save-snapshot", backup, "--data-dir", data).assertFailed(reason, message);
     assertThat(backup).doesNotExist();

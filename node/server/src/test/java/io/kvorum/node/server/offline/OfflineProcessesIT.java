@@ -27,12 +27,12 @@ import org.junit.jupiter.api.io.TempDir;
 final class OfflineProcessesIT {
   private static final Duration BOUND = Duration.ofMinutes(3);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void busyMember_isInspected_andSavedOnlyOnceItIsDead() throws IOException, InterruptedException {
-    Path data = folder.resolve("data");
-    Path backup = folder.resolve("backup.db");
+    Path data = directory.resolve("data");
+    Path backup = directory.resolve("backup.db");
     String address = Loopback.next(2379, 2380);
     var acknowledged = new AtomicLong();
     try (Program member =
@@ -65,14 +65,14 @@ final class OfflineProcessesIT {
   @Test
   void suspend_ignoresItsFlags_andEndsWithSigterm() {
     try (Program suspended =
-        node("suspend", "--data-dir=" + folder.resolve("data"), "--unknown")
+        node("suspend", "--data-dir=" + directory.resolve("data"), "--unknown")
             .environment("ETCD_HEARTBEAT_INTERVAL", "nonsense")
             .start()) {
       suspended.awaitLine("kubectl kvorum resume", BOUND);
       suspended.terminate();
       assertThat(suspended.awaitExit(BOUND)).isZero();
     }
-    assertThat(folder).isEmptyDirectory();
+    assertThat(directory).isEmptyDirectory();
   }
 
   /// Writes until the member is gone, and notes the last acknowledged revision.

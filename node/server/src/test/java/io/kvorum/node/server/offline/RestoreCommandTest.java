@@ -24,7 +24,7 @@ import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.bolt.BoltFile;
 import io.kvorum.node.proto.standby.StandbyRecord;
 import io.kvorum.node.server.cluster.bootstrap.DataDirectory;
-import io.kvorum.node.server.cluster.raftsnapshot.StateFolder;
+import io.kvorum.node.server.cluster.raftsnapshot.StateDirectory;
 import io.kvorum.node.server.cluster.raftsnapshot.StateHolder;
 import io.kvorum.node.server.offline.CrashedMember.Moment;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
@@ -57,7 +57,7 @@ final class RestoreCommandTest {
   private static final AuthCommand.SetTenant TENANT =
       new AuthCommand.SetTenant("kvorum:tenant:a:a/", new Tenant(Bytes.utf8("a/"), 0));
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final MemberHistory history = new MemberHistory();
 
   @Test
@@ -69,16 +69,16 @@ final class RestoreCommandTest {
           source.addRandom(150, random);
           // The backup may hold a compaction that has not begun, is running, or has ended.
           var _ = new Compaction(source.store).step(random.nextInt(1, 100));
-          Path backup = source.save(folder.resolve("source.db"));
+          Path backup = source.save(directory.resolve("source.db"));
           long at;
           try (ReadView view = source.view()) {
             at = random.nextLong(Math.max(1, view.compactRevision()), view.revision() + 1);
           }
           source.add(new Command.Compact(at));
-          Path data = folder.resolve("data" + seed);
+          Path data = directory.resolve("data" + seed);
           OfflineRun.of("restore-snapshot", backup, "--data-dir", data, "--compact", at).success();
 
-          Path again = folder.resolve("again.db");
+          Path again = directory.resolve("again.db");
           var saved = OfflineRun.of("save-snapshot", again, "--data-dir", data, "--hash");
           assertThat(saved.number("hash")).isEqualTo(source.hash());
           var compaction = new Compaction(source.store);
@@ -92,14 +92,14 @@ final class RestoreCommandTest {
   @Test
   void alteredValue_isFoundByTheHash_andASoundFileCanFollow() throws IOException {
     history.add(MemberHistory.put("k", "v".repeat(600_000)));
-    Path backup = history.save(folder.resolve("altered.db"));
+    Path backup = history.save(directory.resolve("altered.db"));
     byte[] bytes = Files.readAllBytes(backup);
     bytes[bytes.length / 2] ^= 1;
     Files.write(backup, bytes);
-    OfflineRun.of("restore-snapshot", backup, "--data-dir", folder.resolve("new"))
+    OfflineRun.of("restore-snapshot", backup, "--data-dir", directory.resolve("new"))
         .assertFailed("Damaged", "expected sha256");
-    assertThat(folder.resolve("new/member/IDENTITY")).doesNotExist();
-    OfflineRun.of("restore-snapshot", history.save(backup), "--data-dir", folder.resolve("new"))
+    assertThat(directory.resolve("new/member/IDENTITY")).doesNotExist();
+    OfflineRun.of("restore-snapshot", history.save(backup), "--data-dir", directory.resolve("new"))
         .success();
   }
 
@@ -107,8 +107,8 @@ final class RestoreCommandTest {
   void keyBeyondTheLimit_isReported_alsoForAStandby() {
     history.add(MemberHistory.put("k".repeat(8_193), "v"));
 
-    restore(folder.resolve("new")).assertFailed("InvalidArgument", "revision 2 has 8193 bytes");
-    restore(folder.resolve("standby"), "--standby-of=7")
+    restore(directory.resolve("new")).assertFailed("InvalidArgument", "revision 2 has 8193 bytes");
+    restore(directory.resolve("standby"), "--standby-of=7")
         .assertFailed("InvalidArgument", "8193 bytes");
   }
 
@@ -116,18 +116,18 @@ final class RestoreCommandTest {
   @Test
   void copyOfAStandby_isBumped_butAnImportIsNot() {
     history.add(MemberHistory.put("k", "v"));
-    Path old = folder.resolve("old");
+    Path old = directory.resolve("old");
     String bump = "--bump-revision=1000";
     assertThat(restore(old, "--standby-of=0", bump, "--mark-compacted").number("revision"))
         .isEqualTo(2);
-    OfflineRun copy = restore(folder.resolve("new"), "--copy-of=" + old, bump, "--mark-compacted");
+    OfflineRun copy = restore(directory.resolve("new"), "--copy-of=" + old, bump, "--mark-compacted");
     assertThat(copy.number("revision")).isEqualTo(1002);
   }
 
   /// The source has bumped its own revision. A promotion that the member has missed counts from it.
   @Test
   void copyOfAStandby_isBumpedFromItsSourcesRevision() {
-    Path old = folder.resolve("old");
+    Path old = directory.resolve("old");
     restore(old, "--standby-of=7").success();
     var record = StandbyRecord.newBuilder();
     record.getSourceBuilder().setClusterId(7).setRevision(5_000);
@@ -143,12 +143,12 @@ final class RestoreCommandTest {
     } finally {
       home.close();
     }
-    Path plain = folder.resolve("plain");
+    Path plain = directory.resolve("plain");
     assertThat(restore(plain, "--copy-of=" + old).number("revision")).isEqualTo(1);
 
     OfflineRun bumped =
         restore(
-            folder.resolve("new"),
+            directory.resolve("new"),
             "--copy-of=" + plain,
             "--bump-revision=1000",
             "--mark-compacted");
@@ -158,16 +158,16 @@ final class RestoreCommandTest {
 
   @Test
   void missingFile_hasItsOwnReason() {
-    OfflineRun.of("restore-snapshot", "gone.db", "--data-dir", folder)
+    OfflineRun.of("restore-snapshot", "gone.db", "--data-dir", directory)
         .assertFailed("NoBackup", "gone.db");
   }
 
   @Test
-  void compactOutsideTheBackup_isRefused() {
+  void compactOutsideTheBackup_isRejected() {
     List.of("1", "2", "3").forEach(value -> history.add(MemberHistory.put("k", value)));
     history.add(new Command.Compact(3));
     for (long revision : List.of(2L, 5L)) {
-      restore(folder.resolve("data"), "--compact=" + revision)
+      restore(directory.resolve("data"), "--compact=" + revision)
           .assertFailed("OutOfRange", "holds revisions 3 to 4");
     }
   }
@@ -175,7 +175,7 @@ final class RestoreCommandTest {
   @Test
   void restoreThatWasKilledAtAnyStep_isBegunAgain() throws IOException {
     history.addRandom(50, new SplittableRandom(1));
-    Path data = folder.resolve("volume");
+    Path data = directory.resolve("volume");
     Files.createDirectories(data.resolve("lost+found"));
     Path member = data.resolve("member");
     ObjectNode result = restore(data).success();
@@ -183,7 +183,7 @@ final class RestoreCommandTest {
       Files.move(member.resolve("IDENTITY"), member.resolve("RESTORING"));
       CREATED
           .subList(0, undone)
-          .forEach(name -> StateFolder.delete(member.resolve(name).normalize()));
+          .forEach(name -> StateDirectory.delete(member.resolve(name).normalize()));
       if (Files.exists(member.resolve("RESTORING"))) {
         assertThatThrownBy(() -> DataDirectory.open(data, member.resolve("log")))
             .hasMessageContaining("unfinished restore");
@@ -203,14 +203,14 @@ final class RestoreCommandTest {
 
   @Test
   void whatAMemberHasRunOn_isNeverRemoved() throws IOException {
-    Path data = folder.resolve("data");
+    Path data = directory.resolve("data");
     var _ = CrashedMember.create(data, Moment.COMPACTING, new SplittableRandom(1));
     Map<Path, String> before = OfflineRun.fingerprint(data);
     restore(data).success();
     restore(data, "--initial-cluster-token=other")
         .assertFailed("DataDirNotEmpty", "a member's data");
     String itsLog = "--wal-dir=" + data.resolve("member/log");
-    Path other = folder.resolve("other");
+    Path other = directory.resolve("other");
     restore(other, itsLog).assertFailed("DataDirNotEmpty", "a member's data");
     assertThat(OfflineRun.fingerprint(data)).isEqualTo(before);
 
@@ -237,9 +237,9 @@ final class RestoreCommandTest {
     List.of(-7L, 2L).forEach(id -> batch.delete(KvStore.Space.LEASE, Rows.leaseKey(id)));
     history.store.write(batch);
 
-    Path data = folder.resolve("data");
+    Path data = directory.resolve("data");
     assertThat(restore(data).number("leases")).isEqualTo(2);
-    Path saved = folder.resolve("saved.db");
+    Path saved = directory.resolve("saved.db");
     OfflineRun.of("save-snapshot", saved, "--data-dir", data).success();
     List<Lease> leases = read(saved, BackupContents::leases);
     assertThat(leases).containsOnly(new Lease(-7, 60, 0), new Lease(1, 10, 0));
@@ -260,7 +260,7 @@ final class RestoreCommandTest {
   }
 
   private void withRestored(Consumer<KvStateMachine> check, String... flags) {
-    Path data = folder.resolve("data" + List.of(flags).hashCode());
+    Path data = directory.resolve("data" + List.of(flags).hashCode());
     restore(data, flags).success();
     var state =
         new StateHolder(data.resolve("member/state"), StoreSettings.forHeap(1L << 28), _ -> {});
@@ -348,7 +348,7 @@ final class RestoreCommandTest {
     withRestored(
         kv -> assertThat(accounts(kv).user("root").orElseThrow().passwordHash()).startsWith("$2"),
         "--declared-users=root",
-        "--operator-password-file=" + Files.writeString(folder.resolve("password"), "new"));
+        "--operator-password-file=" + Files.writeString(directory.resolve("password"), "new"));
   }
 
   /// The StoreUser may have a certificate by now, and nothing else would end the old password.
@@ -381,7 +381,7 @@ final class RestoreCommandTest {
 
     withRestored(
         kv -> assertThat(accounts(kv).user("root~1")).isPresent(),
-        "--operator-password-file=" + Files.writeString(folder.resolve("password"), "new"));
+        "--operator-password-file=" + Files.writeString(directory.resolve("password"), "new"));
   }
 
   @Test
@@ -414,11 +414,11 @@ final class RestoreCommandTest {
           assertThat(accounts(kv).roles()).isEmpty();
         },
         "--drop-managed-users",
-        "--operator-password-file=" + Files.writeString(folder.resolve("password"), "new"));
+        "--operator-password-file=" + Files.writeString(directory.resolve("password"), "new"));
   }
 
   private OfflineRun restore(Path data, String... flags) {
-    Path backup = history.save(folder.resolve("backup.db"));
+    Path backup = history.save(directory.resolve("backup.db"));
     var words =
         new ArrayList<Object>(
             List.of("restore-snapshot", backup, "--data-dir", data, "--if-missing"));

@@ -28,9 +28,9 @@ final class WaitingRequestsTest {
     var calls = new WaitingRequests(10_000);
     PendingCall first = call(20_000);
     assertThat(first.maybeCountIn(calls)).isTrue();
-    PendingCall refused = call(20_000);
-    assertThat(refused.maybeCountIn(calls)).isFalse();
-    refused.settle(new Answer.TooManyRequests());
+    PendingCall rejected = call(20_000);
+    assertThat(rejected.maybeCountIn(calls)).isFalse();
+    rejected.settle(new Answer.TooManyRequests());
     assertThat(call(7_000).maybeCountIn(calls)).isFalse();
     assertThat(call(0).maybeCountIn(calls)).isTrue();
 

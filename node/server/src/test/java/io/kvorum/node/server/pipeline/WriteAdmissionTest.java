@@ -59,12 +59,12 @@ final class WriteAdmissionTest {
 
   static final class AmpleSpace implements WriteAdmission.Space {
     @Override
-    public @Nullable ApiError refusal(Command command) {
+    public @Nullable ApiError rejection(Command command) {
       return null;
     }
 
     @Override
-    public @Nullable ApiError refusal(long cost) {
+    public @Nullable ApiError rejection(long cost) {
       return null;
     }
   }

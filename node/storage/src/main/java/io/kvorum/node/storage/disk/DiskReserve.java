@@ -29,13 +29,13 @@ public final class DiskReserve {
   private static final int STEP_BYTES = 1 << 20;
   private static final int MAX_STEPS_AT_ONCE = 4;
 
-  private final Path folder;
+  private final Path directory;
   private final Path file;
 
-  /// @param folder any folder on the same disk
-  public DiskReserve(Path file, Path folder) {
+  /// @param directory any directory on the same disk
+  public DiskReserve(Path file, Path directory) {
     this.file = file;
-    this.folder = folder;
+    this.directory = directory;
   }
 
   /// What a running member can get.
@@ -45,7 +45,7 @@ public final class DiskReserve {
 
   /// Grows a little towards the size that a state needs, if the disk has room.
   public synchronized void maybeGrow(long stateBytes) {
-    DiskSpace disk = DiskSpace.of(folder);
+    DiskSpace disk = DiskSpace.of(directory);
     long wanted = Math.min(MIN_BYTES + 2 * stateBytes, Math.min(MAX_BYTES, disk.marginBytes()));
     long steps = Math.min(wanted - file.toFile().length(), disk.spareBytes()) / STEP_BYTES;
     try {
@@ -62,7 +62,7 @@ public final class DiskReserve {
 
   /// Gives up as much as the disk lacks for this many more bytes and a flush.
   public synchronized void makeRoomFor(long bytes) {
-    DiskSpace disk = DiskSpace.of(folder);
+    DiskSpace disk = DiskSpace.of(directory);
     long lacking = bytes + disk.flushBytes() - disk.freeBytes();
     if (lacking > 0) {
       shrinkTo(Math.max(MIN_BYTES, file.toFile().length() - lacking));
@@ -72,14 +72,14 @@ public final class DiskReserve {
   /// Gives up as much as a start needs.
   public void makeRoomForStart() {
     makeRoomFor(0);
-    if (DiskSpace.of(folder).freeBytes() < MIN_BYTES) {
+    if (DiskSpace.of(directory).freeBytes() < MIN_BYTES) {
       shrinkTo(0);
     }
   }
 
   private synchronized void shrinkTo(long bytes) {
     if (file.toFile().length() > bytes) {
-      LOG.warn("the disk of {} is nearly full, so the member uses its reserve", folder);
+      LOG.warn("the disk of {} is nearly full, so the member uses its reserve", directory);
       try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
         channel.truncate(bytes);
       } catch (IOException failure) {

@@ -11,8 +11,8 @@ public record DiskSpace(long freeBytes, long totalBytes) {
   private static final int MARGINS_PER_DISK = 8;
   private static final long MAX_MARGIN_BYTES = 512 << 20;
 
-  public static DiskSpace of(Path folder) {
-    File file = folder.toFile();
+  public static DiskSpace of(Path directory) {
+    File file = directory.toFile();
     long totalBytes = file.getTotalSpace();
     return totalBytes <= 0 ? PLENTY : new DiskSpace(file.getUsableSpace(), totalBytes);
   }

@@ -40,21 +40,21 @@ public final class DiskLog implements AutoCloseable {
   private volatile boolean stopping;
 
   /// Whether the directory holds a log, even a damaged one.
-  public static boolean isIn(Path folder) {
-    return Log.isIn(new SegmentFolder(folder));
+  public static boolean isIn(Path directory) {
+    return Log.isIn(new SegmentDirectory(directory));
   }
 
   /// Creates a log that begins after `start`.
   public static DiskLog create(
-      SegmentFolder folder, LogOptions options, LogIdentity identity, LogPosition start) {
+      SegmentDirectory directory, LogOptions options, LogIdentity identity, LogPosition start) {
     long salt = new SecureRandom().nextLong();
     return new DiskLog(
-        UNTIL_ASKED, wanted -> Log.create(folder, options, identity, salt, start, wanted));
+        UNTIL_ASKED, wanted -> Log.create(directory, options, identity, salt, start, wanted));
   }
 
   /// Opens the log; see `Log.open`.
-  public static DiskLog open(SegmentFolder folder, LogOptions options, LogIdentity identity) {
-    return new DiskLog(START_SECONDS, wanted -> Log.open(folder, options, identity, wanted));
+  public static DiskLog open(SegmentDirectory directory, LogOptions options, LogIdentity identity) {
+    return new DiskLog(START_SECONDS, wanted -> Log.open(directory, options, identity, wanted));
   }
 
   private DiskLog(long idleSeconds, Function<Runnable, Log> opening) {
@@ -78,7 +78,7 @@ public final class DiskLog implements AutoCloseable {
         work.drainPermits();
       }
     } catch (DiskFailedException e) {
-      // The log refuses the next append with this failure as its cause; that stops the process.
+      // The log rejects the next append with this failure as its cause; that stops the process.
       LOGGER.atError().setCause(e).log("the log's disk has failed");
     }
   }

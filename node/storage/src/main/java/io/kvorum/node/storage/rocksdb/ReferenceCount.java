@@ -10,7 +10,7 @@ import java.util.concurrent.locks.ReentrantLock;
 /// read from a released store would crash the process.
 final class ReferenceCount {
 
-  /// Added to the count once new users are refused.
+  /// Added to the count once new users are rejected.
   private static final long ENDED = 1L << 62;
 
   private static final long IDLE_POLL_NANOS = 10_000_000;
@@ -45,7 +45,7 @@ final class ReferenceCount {
     }
   }
 
-  /// Refuses new users and waits for the active ones. Returns false on timeout, or if the store was
+  /// Rejects new users and waits for the active ones. Returns false on timeout, or if the store was
   /// already closing.
   boolean end(long timeoutMillis) {
     if (count.getAndUpdate(users -> users < ENDED ? users + ENDED : users) >= ENDED) {
@@ -65,8 +65,8 @@ final class ReferenceCount {
     return count.get() == ENDED;
   }
 
-  /// Waits until there are no users, then refuses new ones; false on timeout. Unlike `end`, it
-  /// refuses nothing while it waits.
+  /// Waits until there are no users, then rejects new ones; false on timeout. Unlike `end`, it
+  /// rejects nothing while it waits.
   boolean endWhenIdle(long timeoutMillis) {
     long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
     while (!count.compareAndSet(0, ENDED)) {

@@ -34,7 +34,7 @@ final class RocksLibrary {
     String name = Environment.getJniLibraryFileName("rocksdb");
     Optional<Path> installed =
         Stream.of(System.getProperty(LIBRARY_PATH, "").split(File.pathSeparator, -1))
-            .map(folder -> Path.of(folder, name).toAbsolutePath())
+            .map(directory -> Path.of(directory, name).toAbsolutePath())
             .filter(Files::exists)
             .findFirst();
     if (installed.isPresent()) {
@@ -53,11 +53,11 @@ final class RocksLibrary {
       throw new UnsatisfiedLinkError(missing);
     }
     try {
-      Path folder = Files.createTempDirectory("kvorum-rocksdb");
+      Path directory = Files.createTempDirectory("kvorum-rocksdb");
       try {
-        NativeLibraryLoader.getInstance().loadLibrary(folder.toString());
+        NativeLibraryLoader.getInstance().loadLibrary(directory.toString());
       } finally {
-        delete(folder);
+        delete(directory);
       }
     } catch (IOException | RuntimeException | UnsatisfiedLinkError e) {
       throw new UnsatisfiedLinkError(
@@ -71,14 +71,14 @@ final class RocksLibrary {
     }
   }
 
-  private static void delete(Path folder) throws IOException {
+  private static void delete(Path directory) throws IOException {
     List<Path> files;
-    try (Stream<Path> listed = Files.list(folder)) {
+    try (Stream<Path> listed = Files.list(directory)) {
       files = listed.toList();
     }
     for (Path file : files) {
       Files.delete(file);
     }
-    Files.delete(folder);
+    Files.delete(directory);
   }
 }

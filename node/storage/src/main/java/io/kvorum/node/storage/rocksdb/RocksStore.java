@@ -142,39 +142,39 @@ public final class RocksStore implements KvStore {
   ///
   /// @param onFailure called once for the first failure, on the thread that is about to throw it
   public static RocksStore open(
-      Path folder, StoreSettings settings, Consumer<StoreFailure> onFailure) {
+      Path directory, StoreSettings settings, Consumer<StoreFailure> onFailure) {
     RocksLibrary.load();
     var events = new Events(settings);
-    return open(folder, new RocksOptions(settings, events), events, onFailure);
+    return open(directory, new RocksOptions(settings, events), events, onFailure);
   }
 
   /// Opens a store that begins with the content of another, which stays unchanged. Writes go to the
-  /// folder, see [LinkedCopy].
-  public static RocksStore openCopy(Path source, Path folder, StoreSettings settings) {
+  /// directory, see [LinkedCopy].
+  public static RocksStore openCopy(Path source, Path directory, StoreSettings settings) {
     RocksLibrary.load();
-    LinkedCopy.create(source, folder);
+    LinkedCopy.create(source, directory);
     var events = new Events(settings);
-    return open(folder, new RocksOptions(settings, events).withoutCompactions(), events, _ -> {});
+    return open(directory, new RocksOptions(settings, events).withoutCompactions(), events, _ -> {});
   }
 
   private static RocksStore open(
-      Path folder, RocksOptions options, Events events, Consumer<StoreFailure> onFailure) {
-    Invariant.check(options.db.atomicFlush(), "all spaces are flushed together", folder);
+      Path directory, RocksOptions options, Events events, Consumer<StoreFailure> onFailure) {
+    Invariant.check(options.db.atomicFlush(), "all spaces are flushed together", directory);
     var families = new ArrayList<ColumnFamilyHandle>();
     try {
-      RocksDB db = RocksDB.open(options.db, folder.toString(), options.families, families);
+      RocksDB db = RocksDB.open(options.db, directory.toString(), options.families, families);
       var store = new RocksStore(options, db, families, events, onFailure);
-      store.checkFormat(folder);
+      store.checkFormat(directory);
       return store;
     } catch (RocksDBException e) {
       options.close();
       events.close();
-      throw StoreFailure.atOpen("open the state in " + folder, e);
+      throw StoreFailure.atOpen("open the state in " + directory, e);
     }
   }
 
   /// The format is stored in the default column family, so every checkpoint includes it.
-  private void checkFormat(Path folder) throws RocksDBException {
+  private void checkFormat(Path directory) throws RocksDBException {
     byte[] found = db.get(FORMAT_KEY);
     if (found == null) {
       db.put(writeOptions, FORMAT_KEY, new byte[] {FORMAT});
@@ -185,7 +185,7 @@ public final class RocksStore implements KvStore {
           StoreFailure.Kind.NEWER_FORMAT,
           "the state in %s has format %s, but this version supports format %d; %s"
               .formatted(
-                  folder,
+                  directory,
                   Arrays.toString(found),
                   FORMAT,
                   found.length == 1 && found[0] < FORMAT
@@ -486,12 +486,12 @@ public final class RocksStore implements KvStore {
   }
 
   /// Copies the state into a new directory, using hard links where possible.
-  public void checkpoint(Path folder) {
+  public void checkpoint(Path directory) {
     users.enter();
     try (Checkpoint checkpoint = Checkpoint.create(db)) {
-      checkpoint.createCheckpoint(folder.toString());
+      checkpoint.createCheckpoint(directory.toString());
     } catch (RocksDBException e) {
-      throw failedUnlessFull("make a checkpoint in " + folder, e);
+      throw failedUnlessFull("make a checkpoint in " + directory, e);
     } finally {
       users.leave();
     }
@@ -538,7 +538,7 @@ public final class RocksStore implements KvStore {
     return true;
   }
 
-  /// Refuses new readers, waits for the active ones, and releases the store. Does not flush.
+  /// Rejects new readers, waits for the active ones, and releases the store. Does not flush.
   @Override
   public void close() {
     deadHistory.cancel();

@@ -34,13 +34,13 @@ class DiskLogTest {
   private static final LogIdentity IDENTITY = new LogIdentity(1, 2);
   private static final LogOptions SMALL = new LogOptions(64 << 10, 4 << 10, 2, 8 << 10);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void whatWasSyncedIsThereAfterReopening() {
     List<Entry> written = new ArrayList<>();
     try (DiskLog keeper =
-        DiskLog.create(new SegmentFolder(folder), SMALL, IDENTITY, LogPosition.ZERO)) {
+        DiskLog.create(new SegmentDirectory(directory), SMALL, IDENTITY, LogPosition.ZERO)) {
       for (int batch = 0; batch < 200; batch++) {
         List<Entry> entries = entries(written.size() + 1, 1 + batch % 7, 300);
         written.addAll(entries);
@@ -49,19 +49,19 @@ class DiskLogTest {
       }
     }
 
-    assertThat(DiskLog.isIn(folder)).isTrue();
-    try (DiskLog keeper = DiskLog.open(new SegmentFolder(folder), SMALL, IDENTITY)) {
+    assertThat(DiskLog.isIn(directory)).isTrue();
+    try (DiskLog keeper = DiskLog.open(new SegmentDirectory(directory), SMALL, IDENTITY)) {
       assertThat(keeper.log().recovered().hardState())
           .isEqualTo(new HardState(1, new MemberId(2), written.size()));
       assertThat(keeper.log().entries(1, written.size() + 1, Long.MAX_VALUE)).isEqualTo(written);
     }
   }
 
-  /// The log holds all keys, and its folder may be open to others.
+  /// The log holds all keys, and its directory may be open to others.
   @Test
   void filesAreReadableByTheirOwnerAlone() throws IOException {
-    DiskLog.create(new SegmentFolder(folder), SMALL, IDENTITY, LogPosition.ZERO).close();
-    try (Stream<Path> files = Files.list(folder)) {
+    DiskLog.create(new SegmentDirectory(directory), SMALL, IDENTITY, LogPosition.ZERO).close();
+    try (Stream<Path> files = Files.list(directory)) {
       assertThat(files.toList())
           .isNotEmpty()
           .allSatisfy(file ->
@@ -75,7 +75,7 @@ class DiskLogTest {
   void theSpareGrowsWithTheSegmentAndIsReadyAtItsHalf() {
     int mebibyte = 1 << 20;
     var options = new LogOptions(4 * mebibyte, 4 << 10, 2, 0);
-    var files = new SegmentFolder(folder);
+    var files = new SegmentDirectory(directory);
     var asked = new AtomicBoolean(true);
     var spareMebibytes = new ArrayList<Long>();
     try (Log log =
@@ -86,7 +86,7 @@ class DiskLogTest {
         }
         files.names().stream()
             .filter(name -> name.endsWith(".spare"))
-            .forEach(name -> spareMebibytes.add(folder.resolve(name).toFile().length() / mebibyte));
+            .forEach(name -> spareMebibytes.add(directory.resolve(name).toFile().length() / mebibyte));
         log.append(entries(index, 1, 300_000), null);
         log.sync();
       }
@@ -98,11 +98,11 @@ class DiskLogTest {
   void anEntryLargerThanASegmentGetsALargerOne() {
     Entry large = entries(1, 1, 300_000).getFirst();
     try (DiskLog keeper =
-        DiskLog.create(new SegmentFolder(folder), SMALL, IDENTITY, LogPosition.ZERO)) {
+        DiskLog.create(new SegmentDirectory(directory), SMALL, IDENTITY, LogPosition.ZERO)) {
       keeper.log().append(List.of(large), null);
       keeper.log().sync();
     }
-    try (DiskLog keeper = DiskLog.open(new SegmentFolder(folder), SMALL, IDENTITY)) {
+    try (DiskLog keeper = DiskLog.open(new SegmentDirectory(directory), SMALL, IDENTITY)) {
       assertThat(keeper.log().entries(1, 2, 1)).containsExactly(large);
     }
   }
@@ -111,11 +111,11 @@ class DiskLogTest {
   void aVeryLargeAppendBecomesSeveralRecords() {
     List<Entry> many = entries(1, 40, 200_000);
     try (DiskLog keeper =
-        DiskLog.create(new SegmentFolder(folder), LogOptions.DEFAULT, IDENTITY, LogPosition.ZERO)) {
+        DiskLog.create(new SegmentDirectory(directory), LogOptions.DEFAULT, IDENTITY, LogPosition.ZERO)) {
       keeper.log().append(many, new HardState(1, MemberId.NONE, 40));
       keeper.log().sync();
     }
-    try (DiskLog keeper = DiskLog.open(new SegmentFolder(folder), SMALL, IDENTITY)) {
+    try (DiskLog keeper = DiskLog.open(new SegmentDirectory(directory), SMALL, IDENTITY)) {
       assertThat(keeper.log().entries(1, 41, Long.MAX_VALUE)).isEqualTo(many);
       assertThat(keeper.log().recovered().hardState().commit()).isEqualTo(40);
     }
@@ -126,7 +126,7 @@ class DiskLogTest {
   @Test
   void readingWhileSegmentsAreRecycledNeverSeesOtherEntries() throws Exception {
     try (DiskLog keeper =
-        DiskLog.create(new SegmentFolder(folder), SMALL, IDENTITY, LogPosition.ZERO)) {
+        DiskLog.create(new SegmentDirectory(directory), SMALL, IDENTITY, LogPosition.ZERO)) {
       Log log = keeper.log();
       var done = new AtomicBoolean();
       var failure = new AtomicReference<@Nullable Throwable>();
@@ -146,7 +146,7 @@ class DiskLogTest {
       assertThat(failure.get()).isNull();
       assertThat(log.firstIndex()).isGreaterThan(1);
     }
-    try (var files = Files.list(folder)) {
+    try (var files = Files.list(directory)) {
       assertThat(files.count()).as("segments were recycled, not piled up").isLessThan(60);
     }
   }
@@ -168,16 +168,16 @@ class DiskLogTest {
   @Test
   void damageNamesFileAndOffset() throws IOException {
     try (DiskLog keeper =
-        DiskLog.create(new SegmentFolder(folder), SMALL, IDENTITY, LogPosition.ZERO)) {
+        DiskLog.create(new SegmentDirectory(directory), SMALL, IDENTITY, LogPosition.ZERO)) {
       keeper.log().append(entries(1, 3, 100), null);
       keeper.log().sync();
     }
-    Path segment = folder.resolve("0000000000000001.log");
+    Path segment = directory.resolve("0000000000000001.log");
     try (var file = new RandomAccessFile(segment.toFile(), "rw")) {
       file.seek(600);
       file.write(0x77);
     }
-    assertThatThrownBy(() -> DiskLog.open(new SegmentFolder(folder), SMALL, IDENTITY))
+    assertThatThrownBy(() -> DiskLog.open(new SegmentDirectory(directory), SMALL, IDENTITY))
         .isInstanceOf(DamagedLogException.class)
         .hasMessageContaining(segment + " at offset 512");
   }
@@ -186,15 +186,15 @@ class DiskLogTest {
   void whatCannotBeUsedIsNamedWithTheOperation() throws IOException {
     assertThatThrownBy(() ->
             DiskLog.create(
-                new SegmentFolder(folder.resolve("none")), SMALL, IDENTITY, LogPosition.ZERO))
+                new SegmentDirectory(directory.resolve("none")), SMALL, IDENTITY, LogPosition.ZERO))
         .isInstanceOf(DiskFailedException.class)
-        .hasMessage("cannot list " + folder.resolve("none") + ": no such file");
+        .hasMessage("cannot list " + directory.resolve("none") + ": no such file");
 
-    DiskLog.create(new SegmentFolder(folder), SMALL, IDENTITY, LogPosition.ZERO).close();
-    Path segment = folder.resolve("0000000000000001.log");
+    DiskLog.create(new SegmentDirectory(directory), SMALL, IDENTITY, LogPosition.ZERO).close();
+    Path segment = directory.resolve("0000000000000001.log");
     Files.delete(segment);
     Files.createDirectory(segment);
-    assertThatThrownBy(() -> DiskLog.open(new SegmentFolder(folder), SMALL, IDENTITY))
+    assertThatThrownBy(() -> DiskLog.open(new SegmentDirectory(directory), SMALL, IDENTITY))
         .isInstanceOf(DiskFailedException.class)
         .hasMessage("cannot open " + segment + ": Is a directory");
   }

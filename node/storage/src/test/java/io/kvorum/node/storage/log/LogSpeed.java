@@ -22,7 +22,7 @@ import java.util.Random;
 /// written and synced to a zeroed file without any log. The two take turns, so that what else the
 /// machine does falls on both.
 ///
-/// Run its `main` with a folder on the disk to measure.
+/// Run its `main` with a directory on the disk to measure.
 final class LogSpeed {
 
   private static final int ENTRY_BYTES = 300;
@@ -40,23 +40,23 @@ final class LogSpeed {
   private LogSpeed() {}
 
   public static void main(String[] args) throws IOException {
-    Path folder = Files.createTempDirectory(Path.of(args[0]), "log-speed");
+    Path directory = Files.createTempDirectory(Path.of(args[0]), "log-speed");
     for (int batch : new int[] {1, 100, 1_000}) {
-      measure(Files.createDirectory(folder.resolve("batch-" + batch)), batch);
+      measure(Files.createDirectory(directory.resolve("batch-" + batch)), batch);
     }
   }
 
-  private static void measure(Path folder, int batch) throws IOException {
-    Path logFolder = Files.createDirectory(folder.resolve("log"));
+  private static void measure(Path directory, int batch) throws IOException {
+    Path logDirectory = Files.createDirectory(directory.resolve("log"));
     var log = new ArrayList<Long>();
     var raw = new ArrayList<Long>();
     try (DiskLog keeper =
             DiskLog.create(
-                new SegmentFolder(logFolder),
+                new SegmentDirectory(logDirectory),
                 LogOptions.DEFAULT,
                 new LogIdentity(1, 2),
                 LogPosition.ZERO);
-        FileChannel file = zeroedFile(folder.resolve("raw"))) {
+        FileChannel file = zeroedFile(directory.resolve("raw"))) {
       Step rawStep = rawStep(file, batch);
       Step logStep = logStep(keeper, batch);
       for (int turn = 0; turn < TURNS; turn++) {

@@ -41,7 +41,7 @@ final class ApplyMemoryTest {
   private static final Bytes ALL = Bytes.utf8("\0");
   private static final int CASES = 12;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void longKeys_fitInTheHeap() throws Exception {
@@ -63,11 +63,11 @@ final class ApplyMemoryTest {
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+ExitOnOutOfMemoryError",
                 "--enable-native-access=ALL-UNNAMED",
-                "-Djava.io.tmpdir=" + folder,
+                "-Djava.io.tmpdir=" + directory,
                 "-cp",
                 System.getProperty("java.class.path"),
                 Workload.class.getName(),
-                folder.toString(),
+                directory.toString(),
                 Integer.toString(from),
                 Integer.toString(to))
             .redirectErrorStream(true)

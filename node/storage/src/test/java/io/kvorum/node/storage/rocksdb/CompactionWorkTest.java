@@ -36,14 +36,14 @@ final class CompactionWorkTest {
   private static final long SHORT = 600 << 20;
 
   private final SplittableRandom random = new SplittableRandom(1);
-  private final Path folder;
+  private final Path directory;
   private RocksStore store;
   private KvStateMachine kv;
   private long revision;
 
-  CompactionWorkTest(@TempDir Path folder) {
-    this.folder = folder;
-    store = RocksStore.open(folder, RocksFixture.SMALL, _ -> {});
+  CompactionWorkTest(@TempDir Path directory) {
+    this.directory = directory;
+    store = RocksStore.open(directory, RocksFixture.SMALL, _ -> {});
     kv = KvStateMachine.open(store);
   }
 
@@ -128,7 +128,7 @@ final class CompactionWorkTest {
 
   private void restart() {
     store.close();
-    store = RocksStore.open(folder, RocksFixture.SMALL, _ -> {});
+    store = RocksStore.open(directory, RocksFixture.SMALL, _ -> {});
     kv = KvStateMachine.open(store);
   }
 

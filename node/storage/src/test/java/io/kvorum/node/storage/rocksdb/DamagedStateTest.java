@@ -44,7 +44,7 @@ final class DamagedStateTest {
 
   private static final RangeQuery ALL = RangeQuery.of(Bytes.utf8("k"), Bytes.utf8("l"));
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
   private int copies;
 
   /// All who read the state.
@@ -87,7 +87,7 @@ final class DamagedStateTest {
 
   @Test
   void readers_findTheSameOrTheDamage() throws IOException {
-    Path sound = write(folder.resolve("sound"));
+    Path sound = write(directory.resolve("sound"));
     for (Reader reader : Reader.values()) {
       Object right = read(reader, copy(sound)).orElseThrow();
       int stopped = 0;
@@ -112,7 +112,7 @@ final class DamagedStateTest {
   }
 
   private Path copy(Path sound) {
-    Path copy = folder.resolve("copy" + copies++);
+    Path copy = directory.resolve("copy" + copies++);
     RocksFixture.copy(sound, copy);
     return copy;
   }

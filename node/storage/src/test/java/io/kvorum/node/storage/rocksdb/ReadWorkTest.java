@@ -53,8 +53,8 @@ final class ReadWorkTest {
   /// @param lookups the reads of single rows
   private record Work(long bytes, long rows, long lookups) {}
 
-  ReadWorkTest(@TempDir Path folder) {
-    store = RocksStore.open(folder, StoreSettings.DEFAULT, _ -> {});
+  ReadWorkTest(@TempDir Path directory) {
+    store = RocksStore.open(directory, StoreSettings.DEFAULT, _ -> {});
     kv = KvStateMachine.open(store);
   }
 

@@ -34,7 +34,7 @@ final class RocksDamageTest {
   /// After a few of them files are merged.
   private static final int MANY_WRITES = 1_000;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   private final List<StoreFailure> told = new ArrayList<>();
 
@@ -101,12 +101,12 @@ final class RocksDamageTest {
 
   @Test
   void damagedRows_areNeverAbsentOrOthers() throws IOException {
-    Path sound = folder.resolve("sound");
+    Path sound = directory.resolve("sound");
     List<byte[]> written = write(sound);
     int largest = (int) Files.size(largest(sound));
     Set<Reading> failed = EnumSet.noneOf(Reading.class);
     for (int place = 0; place < PLACES; place++) {
-      Path damaged = folder.resolve("damaged-" + place);
+      Path damaged = directory.resolve("damaged-" + place);
       RocksFixture.copy(sound, damaged);
       int at = (int) ((long) place * (largest - 1) / (PLACES - 1));
       damage(damaged, at);
@@ -118,7 +118,7 @@ final class RocksDamageTest {
   /// A long walk reads the file in another way than a short one.
   @Test
   void damageFarIntoAScan_isNotItsEnd() throws IOException {
-    Path path = folder.resolve("long");
+    Path path = directory.resolve("long");
     RocksStore sound = RocksStore.open(path, RocksFixture.SMALL, _ -> {});
     KvStore.Batch batch = sound.newBatch();
     var random = new SplittableRandom(1);
@@ -142,8 +142,8 @@ final class RocksDamageTest {
   /// A member that fetches again ends its last checkpoint, of which a table may still be in flight.
   @Test
   void tableOfADeletedCheckpoint_doesNotStopTheSender() {
-    RocksStore store = RocksStore.open(folder, RocksFixture.SMALL, told::add);
-    assertThatThrownBy(() -> store.check(folder.resolve("sending/000009.sst")))
+    RocksStore store = RocksStore.open(directory, RocksFixture.SMALL, told::add);
+    assertThatThrownBy(() -> store.check(directory.resolve("sending/000009.sst")))
         .isInstanceOf(StoreFailure.class);
     store.close();
     assertThat(told).isEmpty();
@@ -159,7 +159,7 @@ final class RocksDamageTest {
   /// RocksDB merges files by itself, and nobody waits for that.
   @Test
   void damageFoundInTheBackground_stopsTheNextWrite() throws IOException {
-    Path path = folder.resolve("merged");
+    Path path = directory.resolve("merged");
     write(path);
     damage(path, VALUE_BYTES);
     RocksStore store = RocksStore.open(path, RocksFixture.SMALL, told::add);

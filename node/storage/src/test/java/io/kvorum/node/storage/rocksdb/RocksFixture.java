@@ -9,21 +9,21 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.rocksdb.RocksDBException;
 
-/// Stores of RocksDB in folders of their own. A crash leaves what is in the files at that moment:
-/// the folder is copied as it lies, under the feet of the open store.
+/// Stores of RocksDB in directories of their own. A crash leaves what is in the files at that
+/// moment: the directory is copied as it lies, under the feet of the open store.
 final class RocksFixture implements KvScript.StoreProvider {
 
   static final StoreSettings SMALL = new StoreSettings(4 << 20, 1 << 20);
 
-  private final Path folder;
+  private final Path directory;
   private int lives;
 
-  RocksFixture(Path folder) {
-    this.folder = folder;
+  RocksFixture(Path directory) {
+    this.directory = directory;
   }
 
   Path path() {
-    return folder.resolve("life-" + lives);
+    return directory.resolve("life-" + lives);
   }
 
   @Override

@@ -31,7 +31,7 @@ final class RocksRecoveryTest {
   private static final int COMMANDS = 400;
   private static final Bytes OPEN = Bytes.wrap(new byte[] {0});
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void stateAfterAnyCrashAndReplay_isThatOfOneThatNeverDied() {
@@ -40,7 +40,7 @@ final class RocksRecoveryTest {
         random -> {
           KvStateMachine never = KvStateMachine.open(new MemoryStore());
           List<Committed> log = log(random, never);
-          var home = new RocksFixture(Files.createTempDirectory(folder, "crash"));
+          var home = new RocksFixture(Files.createTempDirectory(directory, "crash"));
           KvStore store = home.open();
           KvStateMachine kv = KvStateMachine.open(store);
           for (int crashes = 0; kv.appliedIndex() < log.size(); ) {
@@ -90,7 +90,7 @@ final class RocksRecoveryTest {
 
   @Test
   void storeThatFlushesByItself_recoversToSomeWholeBatch() {
-    var home = new RocksFixture(folder);
+    var home = new RocksFixture(directory);
     KvStore store = home.open();
     KvStateMachine kv = KvStateMachine.open(store);
     int batch = 100;

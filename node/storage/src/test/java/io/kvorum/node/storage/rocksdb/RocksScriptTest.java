@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// The scripts of the state machine over RocksDB: the same answers, to the letter.
 final class RocksScriptTest {
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   private final List<KvScript> scripts = new ArrayList<>();
 
@@ -29,7 +29,7 @@ final class RocksScriptTest {
 
   private KvScript script() {
     try {
-      var script = new KvScript(new RocksFixture(Files.createTempDirectory(folder, "script")));
+      var script = new KvScript(new RocksFixture(Files.createTempDirectory(directory, "script")));
       scripts.add(script);
       return script;
     } catch (IOException e) {

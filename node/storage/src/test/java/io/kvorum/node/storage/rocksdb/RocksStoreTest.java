@@ -30,10 +30,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// The port over RocksDB: what is seen, what is persisted, and how it ends.
 final class RocksStoreTest {
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   private RocksStore open() {
-    return RocksStore.open(folder.resolve("db"), RocksFixture.SMALL, _ -> {});
+    return RocksStore.open(directory.resolve("db"), RocksFixture.SMALL, _ -> {});
   }
 
   private static byte[] bytes(String text) {
@@ -90,7 +90,7 @@ final class RocksStoreTest {
         random -> {
           RocksStore store =
               RocksStore.open(
-                  folder.resolve("db" + random.nextLong()), RocksFixture.SMALL, _ -> {});
+                  directory.resolve("db" + random.nextLong()), RocksFixture.SMALL, _ -> {});
           KvStore.Loader loader = store.newLoader();
           var model = new MemoryStore();
           for (int i = 0; i < 20_000; i++) {
@@ -175,7 +175,7 @@ final class RocksStoreTest {
   void deletedRows_leaveADiskThatHasNoRoomForOneLargeMerge() {
     RocksStore store =
         RocksStore.open(
-            folder.resolve("db"), RocksFixture.SMALL.onDisk(64 << 20, _ -> {}), _ -> {});
+            directory.resolve("db"), RocksFixture.SMALL.onDisk(64 << 20, _ -> {}), _ -> {});
     store.limitMerges(1);
     var random = new SplittableRandom(1);
     KvStore.Batch deletions = store.newBatch();
@@ -207,7 +207,7 @@ final class RocksStoreTest {
 
   private int tableFiles() {
     return Objects.requireNonNull(
-            folder.resolve("db").toFile().list((_, name) -> name.endsWith(".sst")))
+            directory.resolve("db").toFile().list((_, name) -> name.endsWith(".sst")))
         .length;
   }
 
@@ -272,14 +272,14 @@ final class RocksStoreTest {
     store.close();
   }
 
-  /// The disk has refused nothing: what was there is gone.
+  /// The disk has rejected nothing: what was there is gone.
   @Test
   void missingFile_isDamage() throws Exception {
     RocksStore store = open();
     put(store, "a", "1");
     store.flush();
     store.close();
-    try (var files = Files.list(folder.resolve("db"))) {
+    try (var files = Files.list(directory.resolve("db"))) {
       for (Path file : files.filter(RocksStoreTest::isManifest).toList()) {
         Files.delete(file);
       }
@@ -313,20 +313,20 @@ final class RocksStoreTest {
 
   /// More files than may be open, and more rows than the cache holds.
   @Test
-  void cachedReads_areRightOrRefuse_whateverIsInMemory() {
+  void cachedReads_areRightOrReject_whateverIsInMemory() {
     StoreSettings tight = new StoreSettings(1 << 20, 1 << 20).withMaxOpenFiles(20);
-    RocksStore store = RocksStore.open(folder.resolve("db"), tight, _ -> {});
+    RocksStore store = RocksStore.open(directory.resolve("db"), tight, _ -> {});
     String filling = "x".repeat(1_000);
     for (int i = 0; i < 6_000; i += 2) {
       put(store, "k%05d".formatted(i), i + filling);
     }
     store.flush();
     store.close();
-    store = RocksStore.open(folder.resolve("db"), tight, _ -> {});
+    store = RocksStore.open(directory.resolve("db"), tight, _ -> {});
 
     var random = new SplittableRandom(1);
     int found = 0;
-    int refused = 0;
+    int rejected = 0;
     for (int n = 0; n < 5_000; n++) {
       int i = random.nextInt(6_100);
       byte[] key = bytes("k%05d".formatted(i));
@@ -336,20 +336,20 @@ final class RocksStoreTest {
         assertThat(store.getCached(space, key)).as("row %d", i).isEqualTo(expected);
         found += expected == null ? 0 : 1;
       } catch (WouldWaitException _) {
-        refused++;
+        rejected++;
         assertThat(store.latest().get(space, key)).isEqualTo(expected);
       }
     }
     assertThat(found).isPositive();
-    assertThat(refused).isPositive();
-    assertCachedWalksAreRightOrRefuse(store);
+    assertThat(rejected).isPositive();
+    assertCachedWalksAreRightOrReject(store);
     store.close();
   }
 
-  private static void assertCachedWalksAreRightOrRefuse(KvStore store) {
+  private static void assertCachedWalksAreRightOrReject(KvStore store) {
     var random = new SplittableRandom(2);
     int walked = 0;
-    int refused = 0;
+    int rejected = 0;
     try (KvStore.Snapshot snapshot = store.snapshot()) {
       for (int n = 0; n < 2_000; n++) {
         int from = random.nextInt(6_100);
@@ -357,13 +357,13 @@ final class RocksStoreTest {
           assertThat(twentyFrom(from, snapshot.cached())).isEqualTo(twentyFrom(from, snapshot));
           walked++;
         } catch (WouldWaitException _) {
-          refused++;
+          rejected++;
           assertThat(twentyFrom(from, snapshot)).hasSizeLessThanOrEqualTo(10);
         }
       }
     }
     assertThat(walked).isPositive();
-    assertThat(refused).isPositive();
+    assertThat(rejected).isPositive();
   }
 
   private static List<String> twentyFrom(int first, KvStore.Reader reader) {
@@ -460,7 +460,7 @@ final class RocksStoreTest {
 
   @Test
   void failedFlushInTheBackground_stopsTheNextWrite() throws IOException {
-    Path path = folder.resolve("vanishing");
+    Path path = directory.resolve("vanishing");
     List<StoreFailure> told = new ArrayList<>();
     RocksStore store = RocksStore.open(path, RocksFixture.SMALL, told::add);
     put(store, "a", "1");
@@ -496,10 +496,10 @@ final class RocksStoreTest {
   void checkpoint_isAStoreOfItsOwn_andStaysAsItWas() {
     RocksStore store = open();
     put(store, "a", "1");
-    store.checkpoint(folder.resolve("checkpoint"));
+    store.checkpoint(directory.resolve("checkpoint"));
     put(store, "a", "2");
     store.defragment();
-    RocksStore copy = RocksStore.open(folder.resolve("checkpoint"), RocksFixture.SMALL, _ -> {});
+    RocksStore copy = RocksStore.open(directory.resolve("checkpoint"), RocksFixture.SMALL, _ -> {});
     assertThat(copy.latest().get(Space.LIVE, bytes("a"))).isEqualTo(bytes("1"));
     assertThat(copy.getPersisted(Space.META, bytes("a"))).isEqualTo(bytes("1"));
     put(copy, "a", "3");
@@ -510,7 +510,7 @@ final class RocksStoreTest {
 
   @ParameterizedTest
   @CsvSource({"1, save a backup with the version that wrote it", "3, run a newer version"})
-  void otherFormat_isRefused(byte format, String advice) throws Exception {
+  void otherFormat_isRejected(byte format, String advice) throws Exception {
     RocksStore store = open();
     store.db().put(bytes("format"), new byte[] {format});
     store.flush();
@@ -525,7 +525,7 @@ final class RocksStoreTest {
   @Test
   void earlyFlush_isWorthItOnlyBesideFewFiles() {
     var settings = new StoreSettings(4 << 20, 128 << 20);
-    RocksStore store = RocksStore.open(folder.resolve("early"), settings, _ -> {});
+    RocksStore store = RocksStore.open(directory.resolve("early"), settings, _ -> {});
     putMebibytes(store, "a", 3);
     assertThat(store.isWorthFlushing()).as("little is unflushed").isFalse();
     putMebibytes(store, "b", 41);
@@ -552,7 +552,7 @@ final class RocksStoreTest {
   }
 
   @Test
-  void settings_refuseWhatCannotWork() {
+  void settings_rejectWhatCannotWork() {
     assertThatThrownBy(() -> new StoreSettings(0, 1 << 20))
         .hasMessageContaining("need a mebibyte each");
   }

@@ -77,7 +77,7 @@ final class GrpcChunks implements ResponseChunks {
   }
 
   @Override
-  public void refuse() {
+  public void reject() {
     channel.eventLoop().execute(this::reset);
   }
 

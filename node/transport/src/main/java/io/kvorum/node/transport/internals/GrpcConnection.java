@@ -12,7 +12,7 @@ import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.kvorum.node.transport.limits.ConnectionMemory;
 import io.kvorum.node.transport.rpc.ResponseChunks;
-import io.kvorum.node.transport.rpc.StreamRefusal;
+import io.kvorum.node.transport.rpc.StreamRejection;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Connection;
@@ -83,7 +83,7 @@ public final class GrpcConnection {
             .set(
                 ResponseChunks.OF_TRANSPORT,
                 (call, headers) -> new GrpcChunks(handler, ctx.channel(), call, headers))
-            .set(StreamRefusal.DRAIN, drain)
+            .set(StreamRejection.DRAIN, drain)
             .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, ctx.channel().localAddress())
             .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, ctx.channel().remoteAddress())
             .set(

@@ -137,14 +137,14 @@ final class MessageLengths extends Http2FrameListenerDecorator {
           // second.
           if (++messages == 2 && hasOneRequest()) {
             int read = data.readableBytes();
-            refuse(ctx, stream, "kvorum: this method takes one request");
+            reject(ctx, stream, "kvorum: this method takes one request");
             return read;
           }
           int most =
               !forClients && length > PEER_BYTES && hasOneRequest() ? PEER_BYTES : maxMessageBytes;
           if (length > most) {
             int read = data.readableBytes();
-            refuse(
+            reject(
                 ctx,
                 stream,
                 "grpc: received message larger than max (%d vs. %d)".formatted(length, most));
@@ -241,7 +241,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
 
     private void giveUp() {
       try {
-        refuse(ctx, stream, ApiError.TOO_MANY_REQUESTS.text());
+        reject(ctx, stream, ApiError.TOO_MANY_REQUESTS.text());
       } catch (Http2Exception e) {
         handler.onError(ctx, false, e);
       }
@@ -302,7 +302,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
     return padding + consumed;
   }
 
-  private void refuse(ChannelHandlerContext ctx, Http2Stream stream, String why)
+  private void reject(ChannelHandlerContext ctx, Http2Stream stream, String why)
       throws Http2Exception {
     Http2Headers trailers = new DefaultHttp2Headers();
     if (!stream.isHeadersSent()) {

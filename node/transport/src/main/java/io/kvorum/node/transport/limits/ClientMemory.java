@@ -35,7 +35,7 @@ public final class ClientMemory {
   /// A connection may always reserve this much in all, so a modest client waits for nobody.
   public static final long FREE_BYTES = 64 << 10;
 
-  /// Work is refused when it has waited this long. kube-apiserver gives its requests as long.
+  /// Work is rejected when it has waited this long. kube-apiserver gives its requests as long.
   public static final Duration MAX_WAIT = Duration.ofMinutes(1);
 
   /// When work has waited this long, stalled connections are closed sooner.
@@ -339,9 +339,9 @@ public final class ClientMemory {
     told.forEach(Runnable::run);
   }
 
-  /// Refuses work that has waited too long, and makes room for the rest.
+  /// Rejects work that has waited too long, and makes room for the rest.
   private void check() {
-    var refused = new ArrayList<Runnable>();
+    var rejected = new ArrayList<Runnable>();
     change(() -> {
       isCheckScheduled = false;
       long now = now();
@@ -351,10 +351,10 @@ public final class ClientMemory {
               .takeWhile(each -> now - each.sinceNanos() >= MAX_WAIT.toNanos())
               .toList()) {
         overdue
-            .refuse()
-            .ifPresent(refusal -> {
+            .reject()
+            .ifPresent(rejection -> {
               dequeue(overdue);
-              refused.add(refusal);
+              rejected.add(rejection);
             });
       }
       blocking = blockingGroup(now);
@@ -372,7 +372,7 @@ public final class ClientMemory {
         List.copyOf(parked).forEach(this::maybeUnpark);
       }
     });
-    refused.forEach(Runnable::run);
+    rejected.forEach(Runnable::run);
   }
 
   /// Work that waits for its own client, or has no proven user, is no reason to stop a group.

@@ -82,7 +82,7 @@ public final class ConnectionLimit {
     long last = lastWarningNanos.get();
     if (now - last >= WARNING_INTERVAL_NANOS && lastWarningNanos.compareAndSet(last, now)) {
       LOG.warn(
-          "refusing new connections from {}: the limit of {} is reached; raise the"
+          "rejecting new connections from {}: the limit of {} is reached; raise the"
               + " limit of open files (ulimit -n, LimitNOFILE) or the memory limit",
           whose,
           most);

@@ -54,7 +54,7 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
     this.memory = connection.memory;
   }
 
-  /// Refuses work beyond this size, even if there is memory for it.
+  /// Rejects work beyond this size, even if there is memory for it.
   public Reservation upTo(long maxBytes) {
     limit = maxBytes;
     return this;
@@ -244,7 +244,7 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
   }
 
   /// Returns what tells the work; empty if it has no deadline.
-  Optional<Runnable> refuse() {
+  Optional<Runnable> reject() {
     return Optional.ofNullable(Objects.requireNonNull(wait).onDeadline()).map(this::unlessClosed);
   }
 

@@ -125,8 +125,8 @@ final class LineEncoder extends EncoderBase<ILoggingEvent> {
       return "undefined";
     }
     String[] names = calls[0].getClassName().split("\\.", -1);
-    String folder = names.length > 1 ? names[names.length - 2] + "/" : "";
-    return folder + calls[0].getFileName() + ":" + calls[0].getLineNumber();
+    String directory = names.length > 1 ? names[names.length - 2] + "/" : "";
+    return directory + calls[0].getFileName() + ":" + calls[0].getLineNumber();
   }
 
   /// Returns the last segment of a logger's name.

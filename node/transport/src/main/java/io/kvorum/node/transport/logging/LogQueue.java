@@ -12,8 +12,8 @@ import org.slf4j.LoggerFactory;
 /// The lines that wait for one output of the log. A thread of its own writes them, so a full pipe
 /// or a stuck disk holds up nobody who logs.
 ///
-/// Lines that find no room, or that the output refuses, are counted and dropped. The reason of an
-/// exit always finds room, and goes to standard error if the output refuses it.
+/// Lines that find no room, or that the output rejects, are counted and dropped. The reason of an
+/// exit always finds room, and goes to standard error if the output rejects it.
 final class LogQueue {
 
   /// Some thousand lines.

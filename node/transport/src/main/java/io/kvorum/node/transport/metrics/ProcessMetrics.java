@@ -2,7 +2,7 @@ package io.kvorum.node.transport.metrics;
 
 import io.kvorum.node.transport.limits.OpenFiles;
 import io.kvorum.node.transport.logging.Logs;
-import io.kvorum.node.transport.logging.RefusalLog;
+import io.kvorum.node.transport.logging.RejectionLog;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.function.DoubleSupplier;
 import java.util.stream.Stream;
 
-/// Process metrics, read from `/proc` at scrape time, and the counts of refused callers.
+/// Process metrics, read from `/proc` at scrape time, and the counts of rejected callers.
 public final class ProcessMetrics {
 
   /// Field indexes in `/proc/self/stat` after the command name, starting at the process state.
@@ -34,11 +34,11 @@ public final class ProcessMetrics {
         .register(registry);
     CounterWithCallback.builder()
         .name("kvorum_rejections_total")
-        .help("Connections refused by TLS, and logins with a wrong name or password.")
+        .help("Connections rejected by TLS, and logins with a wrong name or password.")
         .labelNames("type")
         .callback(callback -> {
-          for (RefusalLog refusals : List.of(RefusalLog.CONNECTIONS, RefusalLog.LOGINS)) {
-            callback.call((double) refusals.count(), refusals.what());
+          for (RejectionLog rejections : List.of(RejectionLog.CONNECTIONS, RejectionLog.LOGINS)) {
+            callback.call((double) rejections.count(), rejections.what());
           }
         })
         .register(registry);

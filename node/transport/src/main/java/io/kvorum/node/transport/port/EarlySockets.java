@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// TCP sockets that listen before their ports serve. Connections wait in the kernel's backlog until
 /// [Ports] takes the socket over.
 ///
-/// A gRPC client that is refused waits longer after each attempt. One that may wait in the backlog
+/// A gRPC client that is rejected waits longer after each attempt. One that may wait in the backlog
 /// is served as soon as the member is ready.
 public final class EarlySockets implements AutoCloseable {
 

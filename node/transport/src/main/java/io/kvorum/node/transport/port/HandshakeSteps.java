@@ -62,7 +62,7 @@ final class HandshakeSteps {
   /// that input without a limit. The fields are confined to its event loop.
   ///
   /// A client that hangs up after its hello costs no step. One that hangs up later stays half-open
-  /// until its steps have run, so that its certificate is still checked and a refusal is logged.
+  /// until its steps have run, so that its certificate is still checked and a rejection is logged.
   private final class OfConnection extends ChannelDuplexHandler implements Executor {
     private final Channel connection;
     private int unfinished;

@@ -231,7 +231,7 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
     exchange = begun;
     if (result.isFailure()) {
       begun.received();
-      begun.answer(refusal(result.cause()));
+      begun.answer(rejection(result.cause()));
       return;
     }
     HttpCall call;
@@ -373,7 +373,7 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
     var _ = ctx.close();
   }
 
-  private static HttpAnswer refusal(Throwable cause) {
+  private static HttpAnswer rejection(Throwable cause) {
     return switch (cause) {
       case TooLongHttpLineException _ -> HttpAnswer.text(414, "URI Too Long\n");
       case TooLongHttpHeaderException _ ->

@@ -18,8 +18,8 @@ final class OpenConnections {
 
   private final Map<Channel, Open> open = new ConcurrentHashMap<>();
 
-  /// New connections are refused until this time of [System#nanoTime].
-  private volatile long refusedUntilNanos = System.nanoTime();
+  /// New connections are rejected until this time of [System#nanoTime].
+  private volatile long rejectedUntilNanos = System.nanoTime();
 
   /// @param atLastCall whether one call at most is open and no other can follow; runs on the loop
   private record Open(Runnable drain, BooleanSupplier atLastCall, boolean http1) {}
@@ -45,14 +45,14 @@ final class OpenConnections {
     open.put(channel, connection);
     channel.closeFuture().addListener(_ -> open.remove(channel));
     // Read after the put: either a drain sees this connection, or this connection sees the drain.
-    return System.nanoTime() - refusedUntilNanos >= 0;
+    return System.nanoTime() - rejectedUntilNanos >= 0;
   }
 
-  /// Drains the open connections, and refuses new ones for this long. With 0, an earlier refusal
+  /// Drains the open connections, and rejects new ones for this long. With 0, an earlier rejection
   /// goes on.
-  void drain(long refuseMillis) {
-    if (refuseMillis > 0) {
-      refusedUntilNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(refuseMillis);
+  void drain(long rejectMillis) {
+    if (rejectMillis > 0) {
+      rejectedUntilNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(rejectMillis);
     }
     open.keySet().forEach(this::drain);
   }

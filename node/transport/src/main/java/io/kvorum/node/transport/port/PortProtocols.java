@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// TLS:        client offers h2                   -> gRPC's handler
 ///             client offers only http/1.1        -> HTTP/1.1
 ///             client offers nothing              -> as plaintext
-///             its certificate is refused         -> closed
+///             its certificate is rejected         -> closed
 /// ```
 ///
 /// On HTTP/2, streams without gRPC's content type get the same pages as HTTP/1.1. A connection must
@@ -172,7 +172,7 @@ final class PortProtocols {
     private boolean isAdmitted(ChannelHandlerContext ctx) {
       return tls == null
           || sslHandler == null
-          || tls.refusal(sslHandler.engine().getSession(), ctx.channel().remoteAddress()) == null;
+          || tls.rejection(sslHandler.engine().getSession(), ctx.channel().remoteAddress()) == null;
     }
 
     @Override

@@ -192,10 +192,10 @@ public final class Ports {
     return duration.toNanos();
   }
 
-  /// Asks all clients to finish their calls and leave, and refuses new ones for this long.
-  public void drain(long refuseMillis) {
+  /// Asks all clients to finish their calls and leave, and rejects new ones for this long.
+  public void drain(long rejectMillis) {
     exchanges.drain();
-    clients.drain(refuseMillis);
+    clients.drain(rejectMillis);
   }
 
   /// Whether all clients have left after a [#drain]. It may block briefly.

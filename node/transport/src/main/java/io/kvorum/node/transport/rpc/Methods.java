@@ -175,8 +175,8 @@ public final class Methods {
     return BY_NAME.getOrDefault(name, UNLISTED);
   }
 
-  /// Whether the peer port refuses this method and points the caller to the client port.
-  public static boolean isRefusedOnPeerPort(String name) {
+  /// Whether the peer port rejects this method and points the caller to the client port.
+  public static boolean isRejectedOnPeerPort(String name) {
     return BY_NAME.containsKey(name) && !name.startsWith(HEALTH);
   }
 

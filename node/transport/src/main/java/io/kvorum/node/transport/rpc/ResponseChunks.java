@@ -32,7 +32,7 @@ public interface ResponseChunks {
 
   /// Breaks off a call that has had no effect, so that the client sees `Unavailable` or asks again.
   /// A status in the middle of a message would reach it as `Internal`.
-  default void refuse() {
-    throw Invariant.unreachable("only a call on HTTP/2 is refused");
+  default void reject() {
+    throw Invariant.unreachable("only a call on HTTP/2 is rejected");
   }
 }

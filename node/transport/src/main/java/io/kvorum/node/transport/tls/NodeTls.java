@@ -45,10 +45,10 @@ public final class NodeTls {
 
   /// Returns the TLS for a proxy's listeners, or null if there is no certificate.
   ///
-  /// @param folder where a self-signed certificate is stored
+  /// @param directory where a self-signed certificate is stored
   /// @param hosts the names and addresses in that certificate
-  public static @Nullable ServerTls listening(TlsFiles files, Path folder, List<String> hosts) {
-    TlsFiles client = files.isSelfSigned() ? SelfSigned.within(folder, files, hosts) : files;
+  public static @Nullable ServerTls listening(TlsFiles files, Path directory, List<String> hosts) {
+    TlsFiles client = files.isSelfSigned() ? SelfSigned.within(directory, files, hosts) : files;
     return acceptingClients("--", client, false);
   }
 
@@ -67,8 +67,8 @@ public final class NodeTls {
   /// Generates a self-signed certificate if requested, at the same path as etcd.
   private static TlsFiles withOwnPair(
       TlsFiles files, NodeConfig config, String plane, List<String> hosts) {
-    Path folder = config.dataDirectory().resolve("fixtures").resolve(plane);
-    return files.isSelfSigned() ? SelfSigned.within(folder, files, hosts) : files;
+    Path directory = config.dataDirectory().resolve("fixtures").resolve(plane);
+    return files.isSelfSigned() ? SelfSigned.within(directory, files, hosts) : files;
   }
 
   private static List<String> clientHosts(NodeConfig config) {

@@ -28,19 +28,19 @@ final class SelfSigned {
 
   private SelfSigned() {}
 
-  /// Returns the TLS files with the self-signed pair in the folder. It generates a new pair unless
-  /// a valid one exists.
+  /// Returns the TLS files with the self-signed pair in the directory. It generates a new pair
+  /// unless a valid one exists.
   ///
   /// @param hosts the names and addresses in the certificate
-  static TlsFiles within(Path folder, TlsFiles files, List<String> hosts) {
-    Path certificate = folder.resolve(CERTIFICATE);
-    Path key = folder.resolve(KEY);
+  static TlsFiles within(Path directory, TlsFiles files, List<String> hosts) {
+    Path certificate = directory.resolve(CERTIFICATE);
+    Path key = directory.resolve(KEY);
     try {
       if (!isUsable(certificate, key)) {
-        create(folder, hosts, files.selfSignedYears());
+        create(directory, hosts, files.selfSignedYears());
       }
     } catch (IOException | GeneralSecurityException e) {
-      throw configuration("cannot generate a certificate in " + folder + ": " + e.getMessage());
+      throw configuration("cannot generate a certificate in " + directory + ": " + e.getMessage());
     }
     return files.withPair(certificate.toString(), key.toString());
   }
@@ -56,10 +56,10 @@ final class SelfSigned {
             .isAfter(Instant.now());
   }
 
-  private static void create(Path folder, List<String> hosts, int years)
+  private static void create(Path directory, List<String> hosts, int years)
       throws IOException, GeneralSecurityException {
     Files.createDirectories(
-        folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     NativeCrypto.prefer();
     KeyPair pair = CertificateIssuer.newKeys();
     var name = new X500Principal("O=kvorum");
@@ -72,12 +72,12 @@ final class SelfSigned {
             now.plusYears(years).toInstant());
     String certificate = new CertificateIssuer(name, pair.getPrivate()).leaf(subject, hosts);
     // Write the key first: a certificate without its key would look like a damaged pair.
-    Path key = folder.resolve(KEY);
-    Files.deleteIfExists(folder.resolve(CERTIFICATE));
+    Path key = directory.resolve(KEY);
+    Files.deleteIfExists(directory.resolve(CERTIFICATE));
     Files.deleteIfExists(key);
     Files.createFile(
         key, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     Files.writeString(key, Pem.text("PRIVATE KEY", pair.getPrivate().getEncoded()));
-    Files.writeString(folder.resolve(CERTIFICATE), certificate);
+    Files.writeString(directory.resolve(CERTIFICATE), certificate);
   }
 }

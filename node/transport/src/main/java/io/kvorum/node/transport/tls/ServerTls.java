@@ -1,7 +1,7 @@
 package io.kvorum.node.transport.tls;
 
 import io.kvorum.node.net.tls.CertificateRules;
-import io.kvorum.node.transport.logging.RefusalLog;
+import io.kvorum.node.transport.logging.RejectionLog;
 import io.netty.handler.ssl.SslContext;
 import java.net.SocketAddress;
 import java.nio.channels.ClosedChannelException;
@@ -44,22 +44,22 @@ public final class ServerTls {
   /// null.
   ///
   /// @param remote the client's address
-  public @Nullable String refusal(SSLSession session, @Nullable SocketAddress remote) {
-    String refusal = refusal(session);
-    if (refusal != null) {
-      RefusalLog.CONNECTIONS.record(remote, refusal);
+  public @Nullable String rejection(SSLSession session, @Nullable SocketAddress remote) {
+    String rejection = rejection(session);
+    if (rejection != null) {
+      RejectionLog.CONNECTIONS.record(remote, rejection);
     }
-    return refusal;
+    return rejection;
   }
 
   /// Records a failed handshake. A plain disconnect, as from port scans and probes, is ignored.
   public static void failed(@Nullable SocketAddress remote, Throwable cause) {
     if (!(cause instanceof ClosedChannelException)) {
-      RefusalLog.CONNECTIONS.record(remote, String.valueOf(cause.getMessage()));
+      RejectionLog.CONNECTIONS.record(remote, String.valueOf(cause.getMessage()));
     }
   }
 
-  private @Nullable String refusal(SSLSession session) {
+  private @Nullable String rejection(SSLSession session) {
     try {
       Certificate[] shown = session.getPeerCertificates();
       var chain = Arrays.copyOf(shown, shown.length, X509Certificate[].class);

@@ -54,7 +54,7 @@ final class ClientMemoryTest {
       if (reservation.maybeTake(bytes)) {
         events.add(name);
       } else {
-        reservation.await(bytes, () -> events.add(name), () -> events.add(name + " refused"));
+        reservation.await(bytes, () -> events.add(name), () -> events.add(name + " rejected"));
       }
       return reservation;
     }
@@ -188,14 +188,14 @@ final class ClientMemoryTest {
   }
 
   @Test
-  void work_isRefusedOnlyAfterItsDeadline() {
+  void work_isRejectedOnlyAfterItsDeadline() {
     new Client().ask("holder", CAPACITY);
     new Client().ask("waiter", MEBIBYTE);
 
     pass(ClientMemory.MAX_WAIT.minusMillis(1));
     assertThat(events).containsExactly("holder");
     pass(Duration.ofMillis(1));
-    assertThat(events).containsExactly("holder", "waiter refused");
+    assertThat(events).containsExactly("holder", "waiter rejected");
   }
 
   @Test

@@ -70,7 +70,7 @@ final class ConnectionLimitTest {
   private static boolean isLetIn(InetSocketAddress address) {
     try (var socket = new Socket(address.getAddress(), address.getPort())) {
       return isGreeted(socket);
-    } catch (IOException refused) {
+    } catch (IOException rejected) {
       return false;
     }
   }

@@ -22,12 +22,12 @@ final class JournalTest {
   /// Linux keeps some hundreds for a socket.
   private static final int MORE_THAN_WAIT = 100_000;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @Test
   void line_isOneMessage() throws IOException {
     Epoll.ensureAvailability();
-    String place = folder.resolve("journal").toString();
+    String place = directory.resolve("journal").toString();
     var journal = Socket.newSocketDomainDgram();
     try (var stream = new JournalStream(place)) {
       journal.bind(new DomainSocketAddress(place));
@@ -59,9 +59,9 @@ final class JournalTest {
 
   /// Otherwise lines would be lost in silence.
   @Test
-  void messageThatFindsNoRoom_isRefused() throws IOException {
+  void messageThatFindsNoRoom_isRejected() throws IOException {
     Epoll.ensureAvailability();
-    String place = folder.resolve("busy").toString();
+    String place = directory.resolve("busy").toString();
     var busy = Socket.newSocketDomainDgram();
     try {
       busy.bind(new DomainSocketAddress(place));

@@ -120,7 +120,7 @@ final class EndedCallsTest {
   }
 
   @Test
-  void drain_letsCallsFinish_andRefusesClientsForAWhile() throws Exception {
+  void drain_letsCallsFinish_andRejectsClientsForAWhile() throws Exception {
     Ports ports = open(Duration.ZERO);
     ManagedChannel channel = connect();
     List<Future<PutResponse>> calls = List.of(put(channel), put(channel));
@@ -143,7 +143,7 @@ final class EndedCallsTest {
   }
 
   @Test
-  void drainWithoutRefusal_acceptsNewClients() throws Exception {
+  void drainWithoutRejection_acceptsNewClients() throws Exception {
     open(Duration.ZERO).drain(0);
     Future<PutResponse> later = put(connect());
     puts.take().answer();
@@ -212,7 +212,7 @@ final class EndedCallsTest {
   }
 
   @Test
-  void secondRequestOfAUnaryCall_isRefusedAtItsPrefix() throws Exception {
+  void secondRequestOfAUnaryCall_isRejectedAtItsPrefix() throws Exception {
     open(Duration.ZERO);
     try (var socket = new Socket(host, PORT)) {
       socket.setSoTimeout((int) BOUND.toMillis());

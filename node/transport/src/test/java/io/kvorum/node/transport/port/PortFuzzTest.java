@@ -227,7 +227,7 @@ final class PortFuzzTest extends FuzzTarget {
     }
   }
 
-  /// The port has refused the input before any call began.
+  /// The port has rejected the input before any call began.
   private static final class NoCallException extends Exception {}
 
   private final class Watches extends WatchGrpc.WatchImplBase {

@@ -72,7 +72,7 @@ final class MethodsTest {
     assertThat(Methods.all())
         .filteredOn(method -> method.jsonPaths().isEmpty())
         .map(Method::name)
-        .filteredOn(Methods::isRefusedOnPeerPort)
+        .filteredOn(Methods::isRejectedOnPeerPort)
         .filteredOn(name -> !name.startsWith("kvorum."))
         .containsExactly("etcdserverpb.KV/RangeStream");
     assertThat(Methods.all().stream().flatMap(method -> method.jsonPaths().stream()))

@@ -77,16 +77,16 @@ final class KeyPairCompatibilityIT {
   private record Variant(
       String key, String extensions, String chain, Layout layout, String version) {}
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
   private Certificates certificates;
 
   @BeforeEach
   void createKeys() throws Exception {
     Program.needs("etcd", "etcdctl");
-    certificates = new Certificates(folder);
+    certificates = new Certificates(directory);
     certificates.authority("stranger");
     openssl("req -new -key stranger.key -subj /CN=middle -out middle.csr");
-    Files.writeString(folder.resolve("extensions"), "basicConstraints=critical,CA:TRUE\n");
+    Files.writeString(directory.resolve("extensions"), "basicConstraints=critical,CA:TRUE\n");
     sign("middle.csr -CA ca.crt -CAkey ca.key -out middle.crt");
     openssl("genrsa -out rsa1024.key 1024");
     openssl("genrsa -out rsa2048.key 2048");
@@ -134,16 +134,16 @@ final class KeyPairCompatibilityIT {
 
   private void write(Variant variant, String address) throws IOException {
     Files.writeString(
-        folder.resolve("extensions"),
+        directory.resolve("extensions"),
         "subjectAltName=IP:" + address + "\n" + variant.extensions() + "\n");
     sign(variant.key() + ".csr -CA middle.crt -CAkey stranger.key -out leaf.crt");
     var chain = new StringBuilder();
     for (String name : ("leaf " + variant.chain()).split(" ", -1)) {
-      chain.append(Files.readString(folder.resolve(name + ".crt")));
+      chain.append(Files.readString(directory.resolve(name + ".crt")));
     }
-    String key = Files.readString(folder.resolve(variant.key() + ".key"));
-    Files.writeString(folder.resolve("pair.crt"), lay(variant.layout(), chain.toString(), key));
-    Files.writeString(folder.resolve("pair.key"), lay(variant.layout(), key, chain.toString()));
+    String key = Files.readString(directory.resolve(variant.key() + ".key"));
+    Files.writeString(directory.resolve("pair.crt"), lay(variant.layout(), chain.toString(), key));
+    Files.writeString(directory.resolve("pair.key"), lay(variant.layout(), key, chain.toString()));
   }
 
   private static String lay(Layout layout, String text, String otherFile) {
@@ -163,14 +163,14 @@ final class KeyPairCompatibilityIT {
     return Program.command("etcd", "--listen-peer-urls=http://" + address + ":2380")
         .with("--listen-client-urls=" + clients, "--advertise-client-urls=" + clients)
         .with("--cert-file=pair.crt", "--key-file=pair.key", "--trusted-ca-file=ca.crt")
-        .in(folder);
+        .in(directory);
   }
 
   private Program.Launch etcdctl(String address) {
     return Program.command("etcdctl", "put", "a", "b", "--endpoints=https://" + address + ":2379")
         .patient()
         .with("--cert=pair.crt", "--key=pair.key", "--cacert=ca.crt")
-        .in(folder);
+        .in(directory);
   }
 
   private List<String> handshakeFailures(Variant variant, String address) {
@@ -195,8 +195,8 @@ final class KeyPairCompatibilityIT {
       return handshake(
           factory.dialling().newHandler(ByteBufAllocator.DEFAULT, address, 2380),
           factory.acceptingPeers().newHandler(ByteBufAllocator.DEFAULT));
-    } catch (StartFailure refusal) {
-      return List.of(refusal.toString());
+    } catch (StartFailure rejection) {
+      return List.of(rejection.toString());
     }
   }
 

@@ -17,33 +17,33 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
-/// `load <flags>` reads the files that the flags name, in a folder of certificates that openssl
+/// `load <flags>` reads the files that the flags name, in a directory of certificates that openssl
 /// made, and prints `ok` or the line that says what is wrong with them.
 @Tag("store")
 final class TlsFilesGoldenIT {
 
   private static final Pattern TIME = Pattern.compile("\\d{4}-\\d\\d-\\d\\dT[0-9:]+Z");
 
-  @TempDir static Path folder;
+  @TempDir static Path directory;
 
   @BeforeAll
   static void issue() throws Exception {
-    var certificates = new Certificates(folder);
+    var certificates = new Certificates(directory);
     certificates.issue("server", "DNS:localhost");
     certificates.issue("other", "DNS:localhost");
     certificates.issueRsa("rsa", "DNS:localhost");
     certificates.issue("expired", "ca", "DNS:localhost", "-1");
     certificates.rewriteKey("server", "server-pkcs8");
     certificates.rewriteKey("rsa", "rsa-pkcs8");
-    Files.writeString(folder.resolve("empty.crt"), "");
+    Files.writeString(directory.resolve("empty.crt"), "");
     Files.writeString(
-        folder.resolve("damaged.crt"),
+        directory.resolve("damaged.crt"),
         "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n");
     Files.writeString(
-        folder.resolve("damaged.key"),
+        directory.resolve("damaged.key"),
         "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n");
     Files.writeString(
-        folder.resolve("locked.key"),
+        directory.resolve("locked.key"),
         "-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----\n");
   }
 
@@ -54,7 +54,7 @@ final class TlsFilesGoldenIT {
 
   private static String run(Golden.Case command) {
     var flags = new ArrayList<String>();
-    command.args().forEach(flag -> flags.add(flag.replace("=@", "=" + folder + "/")));
+    command.args().forEach(flag -> flags.add(flag.replace("=@", "=" + directory + "/")));
     if (flags.stream().anyMatch(flag -> flag.startsWith("--cert-file"))) {
       // The certificate is read only if a URL needs it.
       flags.add("--listen-metrics-urls=https://127.0.0.1:2381");
@@ -67,7 +67,7 @@ final class TlsFilesGoldenIT {
       return (planes.clients() == null ? "no clients" : "clients")
           + (planes.peers().isEmpty() ? ", no peers" : ", peers");
     } catch (StartFailure e) {
-      String text = String.valueOf(e.getMessage()).replace(folder + "/", "@");
+      String text = String.valueOf(e.getMessage()).replace(directory + "/", "@");
       return "exit " + e.exitCode().code() + ": " + TIME.matcher(text).replaceAll("TIME");
     }
   }

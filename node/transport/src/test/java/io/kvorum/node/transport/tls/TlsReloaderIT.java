@@ -23,11 +23,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("store")
 final class TlsReloaderIT {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void renewedFiles_areUsed() throws Exception {
-    var certificates = new Certificates(folder);
+    var certificates = new Certificates(directory);
     certificates.issue("server", "DNS:localhost");
     certificates.issue("next", "DNS:localhost");
     certificates.issue("lost", "DNS:localhost");
@@ -48,7 +48,7 @@ final class TlsReloaderIT {
 
   @Test
   void keyWithoutItsCertificate_isNotUsed() throws Exception {
-    var certificates = new Certificates(folder);
+    var certificates = new Certificates(directory);
     certificates.issue("server", "DNS:localhost");
     certificates.issue("next", "DNS:localhost");
     var loads = new AtomicInteger();
@@ -71,7 +71,7 @@ final class TlsReloaderIT {
   @Test
   @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   void filesThatHang_holdNoConnectionUp() throws Exception {
-    var certificates = new Certificates(folder);
+    var certificates = new Certificates(directory);
     certificates.issue("server", "DNS:localhost");
     ServerTls tls = load(certificates);
     var first = tls.context();
@@ -83,7 +83,7 @@ final class TlsReloaderIT {
         .isZero();
     replace("pipe", "server.crt");
     // This returns when the member has opened the pipe. Its read then hangs.
-    try (var _ = Files.newOutputStream(folder.resolve("server.crt"))) {
+    try (var _ = Files.newOutputStream(directory.resolve("server.crt"))) {
       assertThat(tls.context()).isSameAs(first);
     }
   }
@@ -103,6 +103,6 @@ final class TlsReloaderIT {
   }
 
   private void replace(String from, String to) throws Exception {
-    Files.move(folder.resolve(from), folder.resolve(to), StandardCopyOption.REPLACE_EXISTING);
+    Files.move(directory.resolve(from), directory.resolve(to), StandardCopyOption.REPLACE_EXISTING);
   }
 }

@@ -8,7 +8,7 @@ import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.ArchiveCommand;
 import io.kvorum.node.core.kv.model.AuthCommand;
-import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.AuthRejection;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Identity;
@@ -168,14 +168,14 @@ final class CommandApplier implements Access.Leases {
   }
 
   private Outcome apply(Command command, Identity identity, Committed.CommandEntry entry) {
-    Outcome.Failure refusal = refusalByAlarm(command);
+    Outcome.Failure rejection = rejectionByAlarm(command);
     Access access = Access.of(accounts, identity);
-    if (refusal == null && accounts.enabled()) {
-      refusal = refusalByAccounts(command, access);
+    if (rejection == null && accounts.enabled()) {
+      rejection = rejectionByAccounts(command, access);
       noteWriter(command, identity.user(), access.tenant());
     }
-    if (refusal != null) {
-      return refusal;
+    if (rejection != null) {
+      return rejection;
     }
     return switch (command) {
       case Command.Put put -> put(put, entry);
@@ -218,8 +218,8 @@ final class CommandApplier implements Access.Leases {
     }
   }
 
-  private Outcome.@Nullable Failure refusalByAccounts(Command command, Access access) {
-    AuthRefusal reason = access.command(command, this);
+  private Outcome.@Nullable Failure rejectionByAccounts(Command command, Access access) {
+    AuthRejection reason = access.command(command, this);
     if (reason != null) {
       return new Outcome.Unauthorized(reason);
     }
@@ -270,13 +270,13 @@ final class CommandApplier implements Access.Leases {
           command instanceof AuthCommand.Authenticate(String user, Bytes digest, long revision)
               ? new Outcome.Authenticated(state.revision(), user, digest, revision, index)
               : new Outcome.AccountsChanged(state.revision());
-      case AccountChanges.Result.Refused(AuthRefusal reason) -> new Outcome.Unauthorized(reason);
+      case AccountChanges.Result.Rejected(AuthRejection reason) -> new Outcome.Unauthorized(reason);
     };
   }
 
-  /// Returns the refusal that an active alarm causes, or null. CORRUPT blocks all changes of keys;
-  /// NO_SPACE blocks commands that may use more space.
-  private Outcome.@Nullable Failure refusalByAlarm(Command command) {
+  /// Returns the rejection that an active alarm causes, or null. CORRUPT blocks all changes of
+  /// keys; NO_SPACE blocks commands that may use more space.
+  private Outcome.@Nullable Failure rejectionByAlarm(Command command) {
     if (alarms.isEmpty()) {
       return null;
     }
@@ -315,8 +315,8 @@ final class CommandApplier implements Access.Leases {
 
   private Outcome put(Command.Put put, Committed.CommandEntry entry) {
     TxnWrite write = write(entry);
-    Outcome.Failure refusal = write.refusal(put);
-    return refusal != null ? refusal : done(write, write.put(put));
+    Outcome.Failure rejection = write.rejection(put);
+    return rejection != null ? rejection : done(write, write.put(put));
   }
 
   private Outcome delete(Command.DeleteRange delete, Committed.CommandEntry entry) {
@@ -470,8 +470,8 @@ final class CommandApplier implements Access.Leases {
           when done.event().previous() != null
               && !maybeQuote(done.event().previous().value(), entry) ->
           new Outcome.V2AnswerOmitted(done.revision());
-      case Outcome.V2Refused refused when !maybeQuote(refused.cause(), entry) ->
-          new Outcome.V2Refused(refused.action(), refused.reason(), "", refused.index());
+      case Outcome.V2Rejected rejected when !maybeQuote(rejected.cause(), entry) ->
+          new Outcome.V2Rejected(rejected.action(), rejected.reason(), "", rejected.index());
       case Outcome _ -> outcome;
     };
   }

@@ -85,16 +85,16 @@ final class TxnWrite {
 
   /// Returns why the put must fail, or null. If both lease and key are missing, etcd reports the
   /// lease.
-  Outcome.@Nullable Failure refusal(Command.Put put) {
-    return refusal(missingLease(put), missingKey(put));
+  Outcome.@Nullable Failure rejection(Command.Put put) {
+    return rejection(missingLease(put), missingKey(put));
   }
 
-  /// Like [#refusal(Command.Put)], but in a transaction, where etcd reports the key.
-  private Outcome.@Nullable Failure refusalInTxn(Command.Put put) {
-    return refusal(missingKey(put), missingLease(put));
+  /// Like [#rejection(Command.Put)], but in a transaction, where etcd reports the key.
+  private Outcome.@Nullable Failure rejectionInTxn(Command.Put put) {
+    return rejection(missingKey(put), missingLease(put));
   }
 
-  private static Outcome.@Nullable Failure refusal(
+  private static Outcome.@Nullable Failure rejection(
       Outcome.@Nullable Failure first, Outcome.@Nullable Failure second) {
     return first != null ? first : second;
   }
@@ -219,8 +219,8 @@ final class TxnWrite {
 
   Outcome txn(Command.Txn txn) {
     TxnPath path = TxnPath.of(txn, workspace);
-    Outcome.Failure refusal = refusal(path);
-    return refusal != null ? refusal : run(path).atRevision(revision());
+    Outcome.Failure rejection = rejection(path);
+    return rejection != null ? rejection : run(path).atRevision(revision());
   }
 
   /// Runs the rest of a partly written transaction, taking the same branches.
@@ -230,19 +230,19 @@ final class TxnWrite {
 
   /// Finds an operation that would fail midway. It checks the state before the transaction, so
   /// nothing is written yet.
-  private Outcome.@Nullable Failure refusal(TxnPath path) {
+  private Outcome.@Nullable Failure rejection(TxnPath path) {
     var readable = new ReadableRevisions(before.compactRevision(), before.revision());
     Iterator<TxnPath> nested = path.nested().iterator();
     for (Operation operation : path.branch()) {
-      Outcome.Failure refusal =
+      Outcome.Failure rejection =
           switch (operation) {
-            case RangeQuery range -> readable.refusalInTxn(range.revision());
-            case Command.Put put -> refusalInTxn(put);
+            case RangeQuery range -> readable.rejectionInTxn(range.revision());
+            case Command.Put put -> rejectionInTxn(put);
             case Command.DeleteRange _ -> null;
-            case Command.Txn _ -> refusal(nested.next());
+            case Command.Txn _ -> rejection(nested.next());
           };
-      if (refusal != null) {
-        return refusal;
+      if (rejection != null) {
+        return rejection;
       }
     }
     return null;

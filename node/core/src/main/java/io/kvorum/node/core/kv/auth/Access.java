@@ -3,7 +3,7 @@ package io.kvorum.node.core.kv.auth;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.ArchiveCommand;
 import io.kvorum.node.core.kv.model.AuthCommand;
-import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.AuthRejection;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Compare;
@@ -25,7 +25,7 @@ import java.util.TreeMap;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// Checks one identity's permissions. Each method returns the reason for a refusal, or null.
+/// Checks one identity's permissions. Each method returns the reason for a rejection, or null.
 ///
 /// Key permissions require an identity at the current auth revision. Root's permissions do not, so
 /// root can make several changes with one token.
@@ -36,19 +36,19 @@ public final class Access {
   private final Grants grants;
   private final @Nullable Tenant tenant;
 
-  /// The reason to refuse any access to keys.
-  private final @Nullable AuthRefusal general;
+  /// The reason to reject any access to keys.
+  private final @Nullable AuthRejection general;
 
-  /// The reason to refuse any request that requires root.
-  private final @Nullable AuthRefusal administrative;
+  /// The reason to reject any request that requires root.
+  private final @Nullable AuthRejection administrative;
 
   private Access(
       Accounts accounts,
       boolean isRoot,
       Grants grants,
       @Nullable Tenant tenant,
-      @Nullable AuthRefusal general,
-      @Nullable AuthRefusal administrative) {
+      @Nullable AuthRejection general,
+      @Nullable AuthRejection administrative) {
     this.accounts = accounts;
     this.isRoot = isRoot;
     this.grants = grants;
@@ -61,15 +61,15 @@ public final class Access {
       new Access(Accounts.NONE, true, Grants.NONE, null, null, null);
   private static final Access NOBODY =
       new Access(
-          Accounts.NONE, false, Grants.NONE, null, AuthRefusal.USER_EMPTY, AuthRefusal.USER_EMPTY);
+          Accounts.NONE, false, Grants.NONE, null, AuthRejection.USER_EMPTY, AuthRejection.USER_EMPTY);
   private static final Access STRANGER =
       new Access(
           Accounts.NONE,
           false,
           Grants.NONE,
           null,
-          AuthRefusal.PERMISSION_DENIED,
-          AuthRefusal.PERMISSION_DENIED);
+          AuthRejection.PERMISSION_DENIED,
+          AuthRejection.PERMISSION_DENIED);
 
   public static Access of(Accounts accounts, Identity identity) {
     if (!accounts.enabled() || identity.isCluster()) {
@@ -90,8 +90,8 @@ public final class Access {
               false,
               Grants.NONE,
               null,
-              AuthRefusal.OLD_REVISION,
-              AuthRefusal.PERMISSION_DENIED)
+              AuthRejection.OLD_REVISION,
+              AuthRejection.PERMISSION_DENIED)
           : STRANGER;
     }
     return new Access(
@@ -99,8 +99,8 @@ public final class Access {
         user.isRoot(),
         user.isRoot() ? Grants.NONE : accounts.grants(user),
         user.isRoot() ? null : accounts.tenantOf(user),
-        stale ? AuthRefusal.OLD_REVISION : null,
-        user.isRoot() ? null : AuthRefusal.PERMISSION_DENIED);
+        stale ? AuthRejection.OLD_REVISION : null,
+        user.isRoot() ? null : AuthRejection.PERMISSION_DENIED);
   }
 
   public @Nullable Tenant tenant() {
@@ -108,27 +108,27 @@ public final class Access {
   }
 
   /// Requires any authenticated user.
-  public @Nullable AuthRefusal anyUser() {
+  public @Nullable AuthRejection anyUser() {
     return general;
   }
 
-  public @Nullable AuthRefusal root() {
+  public @Nullable AuthRejection root() {
     return administrative;
   }
 
-  public @Nullable AuthRefusal read(KeyRange range) {
+  public @Nullable AuthRejection read(KeyRange range) {
     return keys(isRoot || grants.mayRead(range));
   }
 
-  public @Nullable AuthRefusal write(KeyRange range) {
+  public @Nullable AuthRejection write(KeyRange range) {
     return keys(isRoot || grants.mayWrite(range));
   }
 
-  private @Nullable AuthRefusal keys(boolean granted) {
+  private @Nullable AuthRejection keys(boolean granted) {
     if (general != null) {
       return general;
     }
-    return granted ? null : AuthRefusal.PERMISSION_DENIED;
+    return granted ? null : AuthRejection.PERMISSION_DENIED;
   }
 
   /// The leases, and the keys that are attached to them.
@@ -140,7 +140,7 @@ public final class Access {
   }
 
   /// Keeps tenants apart. A lease without an owner belongs to the tenant that has its keys.
-  public @Nullable AuthRefusal use(long id, Leases leases) {
+  public @Nullable AuthRejection use(long id, Leases leases) {
     if (general != null || isRoot) {
       return general;
     }
@@ -158,22 +158,22 @@ public final class Access {
   }
 
   /// Requires read permission on every key of a lease.
-  public @Nullable AuthRefusal readAll(long lease, Leases leases) {
+  public @Nullable AuthRejection readAll(long lease, Leases leases) {
     return all(lease, leases, grants.readable);
   }
 
   /// Requires write permission on every key of a lease.
-  public @Nullable AuthRefusal writeAll(long lease, Leases leases) {
+  public @Nullable AuthRejection writeAll(long lease, Leases leases) {
     return all(lease, leases, grants.writable);
   }
 
-  private @Nullable AuthRefusal all(
+  private @Nullable AuthRejection all(
       long lease, Leases leases, NavigableMap<Bytes, KeyRange> granted) {
-    AuthRefusal refusal = use(lease, leases);
-    return refusal != null || isRoot ? refusal : keys(leases.allWithin(lease, granted));
+    AuthRejection rejection = use(lease, leases);
+    return rejection != null || isRoot ? rejection : keys(leases.allWithin(lease, granted));
   }
 
-  public @Nullable AuthRefusal command(Command command, Leases leases) {
+  public @Nullable AuthRejection command(Command command, Leases leases) {
     if (isRoot && !accounts.enabled()) {
       return null;
     }
@@ -202,46 +202,46 @@ public final class Access {
     };
   }
 
-  private @Nullable AuthRefusal put(Command.Put put, LongFunction<@Nullable AuthRefusal> attached) {
+  private @Nullable AuthRejection put(Command.Put put, LongFunction<@Nullable AuthRejection> attached) {
     KeyRange key = KeyRange.single(put.key());
-    AuthRefusal refusal = write(key);
-    if (refusal == null && put.previousWanted()) {
-      refusal = read(key);
+    AuthRejection rejection = write(key);
+    if (rejection == null && put.previousWanted()) {
+      rejection = read(key);
     }
-    return refusal == null && put.lease() != 0 ? attached.apply(put.lease()) : refusal;
+    return rejection == null && put.lease() != 0 ? attached.apply(put.lease()) : rejection;
   }
 
-  private @Nullable AuthRefusal delete(Command.DeleteRange delete) {
-    AuthRefusal refusal = write(delete.range());
-    return refusal == null && delete.previousWanted() ? read(delete.range()) : refusal;
+  private @Nullable AuthRejection delete(Command.DeleteRange delete) {
+    AuthRejection rejection = write(delete.range());
+    return rejection == null && delete.previousWanted() ? read(delete.range()) : rejection;
   }
 
-  public @Nullable AuthRefusal query(RangeQuery query) {
+  public @Nullable AuthRejection query(RangeQuery query) {
     return read(query.range());
   }
 
   /// Checks a read-only transaction.
-  public @Nullable AuthRefusal readOnly(Command.Txn txn) {
+  public @Nullable AuthRejection readOnly(Command.Txn txn) {
     return transaction(txn, _ -> null);
   }
 
-  /// Checks both branches, so that a refusal does not reveal which one would be taken.
-  private @Nullable AuthRefusal transaction(
-      Command.Txn txn, LongFunction<@Nullable AuthRefusal> attached) {
-    AuthRefusal refusal = general;
+  /// Checks both branches, so that a rejection does not reveal which one would be taken.
+  private @Nullable AuthRejection transaction(
+      Command.Txn txn, LongFunction<@Nullable AuthRejection> attached) {
+    AuthRejection rejection = general;
     for (Compare compare : txn.compares()) {
-      refusal = refusal == null ? read(compare.range()) : refusal;
+      rejection = rejection == null ? read(compare.range()) : rejection;
     }
     for (List<Operation> branch : List.of(txn.success(), txn.failure())) {
       for (Operation operation : branch) {
-        refusal = refusal == null ? operation(operation, attached) : refusal;
+        rejection = rejection == null ? operation(operation, attached) : rejection;
       }
     }
-    return refusal;
+    return rejection;
   }
 
-  private @Nullable AuthRefusal operation(
-      Operation operation, LongFunction<@Nullable AuthRefusal> attached) {
+  private @Nullable AuthRejection operation(
+      Operation operation, LongFunction<@Nullable AuthRejection> attached) {
     return switch (operation) {
       case RangeQuery query -> query(query);
       case Command.Put put -> put(put, attached);

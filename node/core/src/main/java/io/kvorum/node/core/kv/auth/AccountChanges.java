@@ -1,7 +1,7 @@
 package io.kvorum.node.core.kv.auth;
 
 import io.kvorum.node.core.kv.model.AuthCommand;
-import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.AuthRejection;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Permission;
 import io.kvorum.node.core.kv.model.Tenant;
@@ -22,7 +22,7 @@ public final class AccountChanges {
     /// Nothing had to change, or the command only issues a token.
     record Unchanged() implements Result {}
 
-    record Refused(AuthRefusal reason) implements Result {}
+    record Rejected(AuthRejection reason) implements Result {}
   }
 
   private static final Result UNCHANGED = new Result.Unchanged();
@@ -58,8 +58,8 @@ public final class AccountChanges {
     return new Accounts.Edit(accounts, batch);
   }
 
-  private static Result refused(AuthRefusal reason) {
-    return new Result.Refused(reason);
+  private static Result rejected(AuthRejection reason) {
+    return new Result.Rejected(reason);
   }
 
   private Result enable() {
@@ -68,32 +68,32 @@ public final class AccountChanges {
     }
     User root = accounts.maybeUser(Accounts.ROOT);
     if (root == null) {
-      return refused(AuthRefusal.ROOT_USER_MISSING);
+      return rejected(AuthRejection.ROOT_USER_MISSING);
     }
     return root.isRoot()
         ? new Result.Changed(edit().enabled())
-        : refused(AuthRefusal.ROOT_ROLE_MISSING);
+        : rejected(AuthRejection.ROOT_ROLE_MISSING);
   }
 
   /// The password was checked at the command's auth revision, and may have changed since.
   private Result authenticate(AuthCommand.Authenticate command) {
     if (!accounts.enabled()) {
-      return refused(AuthRefusal.NOT_ENABLED);
+      return rejected(AuthRejection.NOT_ENABLED);
     }
     if (command.authRevision() != accounts.revision()) {
-      return refused(AuthRefusal.OLD_REVISION);
+      return rejected(AuthRejection.OLD_REVISION);
     }
     return accounts.maybeUser(command.user()) == null
-        ? refused(AuthRefusal.WRONG_PASSWORD)
+        ? rejected(AuthRejection.WRONG_PASSWORD)
         : UNCHANGED;
   }
 
   private Result add(AuthCommand.UserAdd add) {
     if (add.name().isEmpty()) {
-      return refused(AuthRefusal.USER_EMPTY);
+      return rejected(AuthRejection.USER_EMPTY);
     }
     if (accounts.maybeUser(add.name()) != null) {
-      return refused(AuthRefusal.USER_EXISTS);
+      return rejected(AuthRejection.USER_EXISTS);
     }
     var user = new User(add.name(), add.passwordHash(), add.passwordless(), List.of(), 0);
     return new Result.Changed(edit().putAndInvalidateTokens(user).done());
@@ -101,17 +101,17 @@ public final class AccountChanges {
 
   private Result deleteUser(String name) {
     if (accounts.enabled() && name.equals(Accounts.ROOT)) {
-      return refused(AuthRefusal.INVALID_MANAGEMENT);
+      return rejected(AuthRejection.INVALID_MANAGEMENT);
     }
     return accounts.maybeUser(name) == null
-        ? refused(AuthRefusal.USER_NOT_FOUND)
+        ? rejected(AuthRejection.USER_NOT_FOUND)
         : new Result.Changed(edit().removeUser(name).done());
   }
 
   private Result changePassword(String name, String hash) {
     User user = accounts.maybeUser(name);
     if (user == null) {
-      return refused(AuthRefusal.USER_NOT_FOUND);
+      return rejected(AuthRejection.USER_NOT_FOUND);
     }
     User changed = user.withPasswordHash(user.passwordless() ? "" : hash);
     return new Result.Changed(edit().putAndInvalidateTokens(changed).done());
@@ -120,10 +120,10 @@ public final class AccountChanges {
   private Result grantRole(String name, String role) {
     User user = accounts.maybeUser(name);
     if (user == null) {
-      return refused(AuthRefusal.USER_NOT_FOUND);
+      return rejected(AuthRejection.USER_NOT_FOUND);
     }
     if (!role.equals(Accounts.ROOT) && accounts.maybeRole(role) == null) {
-      return refused(AuthRefusal.ROLE_NOT_FOUND);
+      return rejected(AuthRejection.ROLE_NOT_FOUND);
     }
     if (user.roles().contains(role)) {
       return UNCHANGED;
@@ -136,14 +136,14 @@ public final class AccountChanges {
 
   private Result revokeRole(String name, String role) {
     if (accounts.enabled() && name.equals(Accounts.ROOT) && role.equals(Accounts.ROOT)) {
-      return refused(AuthRefusal.INVALID_MANAGEMENT);
+      return rejected(AuthRejection.INVALID_MANAGEMENT);
     }
     User user = accounts.maybeUser(name);
     if (user == null) {
-      return refused(AuthRefusal.USER_NOT_FOUND);
+      return rejected(AuthRejection.USER_NOT_FOUND);
     }
     if (!user.roles().contains(role)) {
-      return refused(AuthRefusal.ROLE_NOT_GRANTED);
+      return rejected(AuthRejection.ROLE_NOT_GRANTED);
     }
     List<String> left = user.roles().stream().filter(other -> !other.equals(role)).toList();
     return new Result.Changed(edit().put(user.withRoles(left)).done());
@@ -151,53 +151,53 @@ public final class AccountChanges {
 
   private Result addRole(String name) {
     if (name.isEmpty()) {
-      return refused(AuthRefusal.ROLE_EMPTY);
+      return rejected(AuthRejection.ROLE_EMPTY);
     }
     return accounts.maybeRole(name) != null
-        ? refused(AuthRefusal.ROLE_EXISTS)
+        ? rejected(AuthRejection.ROLE_EXISTS)
         : new Result.Changed(edit().put(new AuthRole(name, List.of())).done());
   }
 
   private Result deleteRole(String name) {
     if (accounts.enabled() && name.equals(Accounts.ROOT)) {
-      return refused(AuthRefusal.INVALID_MANAGEMENT);
+      return rejected(AuthRejection.INVALID_MANAGEMENT);
     }
     return accounts.maybeRole(name) == null
-        ? refused(AuthRefusal.ROLE_NOT_FOUND)
+        ? rejected(AuthRejection.ROLE_NOT_FOUND)
         : new Result.Changed(edit().removeRole(name).done());
   }
 
   private Result grant(String name, Permission permission) {
     if (!permission.isValid()) {
-      return refused(AuthRefusal.INVALID_MANAGEMENT);
+      return rejected(AuthRejection.INVALID_MANAGEMENT);
     }
     AuthRole role = accounts.maybeRole(name);
     return role == null
-        ? refused(AuthRefusal.ROLE_NOT_FOUND)
+        ? rejected(AuthRejection.ROLE_NOT_FOUND)
         : new Result.Changed(edit().put(role.with(permission)).done());
   }
 
   private Result revoke(String name, Bytes key, Bytes rangeEnd) {
     AuthRole role = accounts.maybeRole(name);
     if (role == null) {
-      return refused(AuthRefusal.ROLE_NOT_FOUND);
+      return rejected(AuthRejection.ROLE_NOT_FOUND);
     }
     AuthRole changed = role.without(key, rangeEnd);
     return changed.permissions().size() == role.permissions().size()
-        ? refused(AuthRefusal.PERMISSION_NOT_GRANTED)
+        ? rejected(AuthRejection.PERMISSION_NOT_GRANTED)
         : new Result.Changed(edit().put(changed).done());
   }
 
   private Result setTenant(String name, Tenant tenant) {
     AuthRole role = accounts.maybeRole(name);
     if (role == null) {
-      return refused(AuthRefusal.ROLE_NOT_FOUND);
+      return rejected(AuthRejection.ROLE_NOT_FOUND);
     }
     boolean overlaps =
         accounts.tenants().stream()
             .anyMatch(other -> !other.equals(role.tenant()) && other.overlaps(tenant));
     return overlaps || tenant.prefix().isEmpty() || tenant.quotaBytes() < 0
-        ? refused(AuthRefusal.INVALID_MANAGEMENT)
+        ? rejected(AuthRejection.INVALID_MANAGEMENT)
         : new Result.Changed(edit().put(new AuthRole(name, role.permissions(), tenant)).done());
   }
 }

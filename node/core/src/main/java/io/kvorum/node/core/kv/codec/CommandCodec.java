@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// ```
 ///
 /// The format version is the feature level that a reader needs. It is compared with the replicated
-/// feature level before the rest is read, so members of different versions refuse the same entries.
+/// feature level before the rest is read, so members of different versions reject the same entries.
 /// The numbers of kinds and enum constants are never reused.
 ///
 /// Every member of every version must decode or reject an entry in the same way. Decoding therefore
@@ -186,7 +186,7 @@ public final class CommandCodec {
     }
   }
 
-  /// Returns why an entry that another member proposes must be refused, if it must. A newer format
+  /// Returns why an entry that another member proposes must be rejected, if it must. A newer format
   /// is accepted unread, because the feature level decides on it.
   public static Optional<String> problem(byte[] entry) {
     if (formatVersion(entry) > FORMAT_VERSION) {

@@ -8,7 +8,7 @@ public record Alarm(long memberId, Type type) implements Comparable<Alarm> {
   public enum Type {
     NONE,
     NO_SPACE,
-    /// The cluster refuses all changes of keys.
+    /// The cluster rejects all changes of keys.
     CORRUPT,
     /// This member's state differs from the majority's, so it stops and the others continue.
     /// Clients see the alarm as CORRUPT.

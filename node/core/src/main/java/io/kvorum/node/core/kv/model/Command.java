@@ -104,7 +104,7 @@ public sealed interface Command
   record AlarmRequest(Alarm.Action action, long memberId, Alarm.Type type) implements Command {}
 
   /// Publishes a member's name, client URLs and supported versions. It is stored as the record
-  /// `RecordNames.attributes(memberId)`, unless the replica refuses it first.
+  /// `RecordNames.attributes(memberId)`, unless the replica rejects it first.
   record MemberAttributes(
       long memberId, String name, List<String> clientUrls, String apiVersion, int featureLevel)
       implements Command {

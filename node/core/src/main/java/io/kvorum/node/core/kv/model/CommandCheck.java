@@ -14,10 +14,10 @@ public final class CommandCheck {
 
   private CommandCheck() {}
 
-  /// Returns the reason to refuse the command, if any. A transaction's compares and each of its
+  /// Returns the reason to reject the command, if any. A transaction's compares and each of its
   /// branches are limited to `maxTxnOperations`. A nested transaction gets what its parents left of
   /// that limit.
-  public static Optional<Outcome.Failure> refusal(Command command, int maxTxnOperations) {
+  public static Optional<Outcome.Failure> rejection(Command command, int maxTxnOperations) {
     return switch (command) {
       case Command.Put put -> put(put);
       case Command.DeleteRange delete -> key(delete.key());
@@ -39,11 +39,11 @@ public final class CommandCheck {
           AuthCommand _,
           V2Command _ ->
           Optional.empty();
-      case Command.OnBehalf(_, Command inner) -> refusal(inner, maxTxnOperations);
+      case Command.OnBehalf(_, Command inner) -> rejection(inner, maxTxnOperations);
     };
   }
 
-  public static Optional<Outcome.Failure> refusal(RangeQuery query) {
+  public static Optional<Outcome.Failure> rejection(RangeQuery query) {
     return key(query.key());
   }
 
@@ -108,15 +108,15 @@ public final class CommandCheck {
     }
     for (List<Operation> branch : List.of(txn.success(), txn.failure())) {
       for (Operation operation : branch) {
-        Optional<Outcome.Failure> refusal =
+        Optional<Outcome.Failure> rejection =
             switch (operation) {
               case RangeQuery range -> key(range.key());
               case Command.Put put -> put(put);
               case Command.DeleteRange delete -> key(delete.key());
               case Command.Txn nested -> shape(nested, left - operations, limit);
             };
-        if (refusal.isPresent()) {
-          return refusal;
+        if (rejection.isPresent()) {
+          return rejection;
         }
       }
     }

@@ -17,7 +17,7 @@ public sealed interface Outcome {
   /// header, and is one higher from the transaction's first write on.
   sealed interface OperationSuccess extends Success {}
 
-  /// A refusal. Nothing was changed by the command.
+  /// A rejection. Nothing was changed by the command.
   sealed interface Failure extends Outcome {}
 
   record Ranged(long revision, RangeResult result) implements OperationSuccess {}
@@ -175,12 +175,12 @@ public sealed interface Outcome {
   record RevisionTooWide(long revision) implements Failure {}
 
   /// Users, roles and permissions do not allow it.
-  record Unauthorized(AuthRefusal reason) implements Failure {}
+  record Unauthorized(AuthRejection reason) implements Failure {}
 
-  /// An API v2 request was refused. `index` is the v2 index.
+  /// An API v2 request was rejected. `index` is the v2 index.
   ///
   /// @param cause the offending path or the failed comparison
-  record V2Refused(V2Event.Action action, V2Refusal reason, String cause, long index)
+  record V2Rejected(V2Event.Action action, V2Rejection reason, String cause, long index)
       implements Failure {}
 
   /// The entry holds no valid command. Only the applied index advances.

@@ -1,7 +1,7 @@
 package io.kvorum.node.core.kv.model;
 
 /// The memory that a response may use, reserved while the response is built. A range that is too
-/// large is refused before it exhausts the heap.
+/// large is rejected before it exhausts the heap.
 @FunctionalInterface
 public interface ResponseBudget {
 

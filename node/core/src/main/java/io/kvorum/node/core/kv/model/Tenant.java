@@ -4,7 +4,7 @@ import java.util.Arrays;
 
 /// Users who share a prefix. Nobody else but root can use their leases, and they can use no others.
 ///
-/// @param quotaBytes their writes are refused beyond this many bytes under the prefix; 0 for no
+/// @param quotaBytes their writes are rejected beyond this many bytes under the prefix; 0 for no
 ///   limit
 public record Tenant(Bytes prefix, long quotaBytes) {
   /// All leases are in every member's memory, so one tenant must not take all that fit.

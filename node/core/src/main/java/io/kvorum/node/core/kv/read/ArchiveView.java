@@ -25,7 +25,7 @@ public final class ArchiveView {
 
   /// Returns why the changes from this revision on cannot all be read, or null if they can. As for
   /// a watch, the compact revision itself can be read.
-  public Outcome.@Nullable Failure refusal(long firstRevision) {
+  public Outcome.@Nullable Failure rejection(long firstRevision) {
     if (firstRevision > state.revision() + 1) {
       return new Outcome.FutureRevision(state.revision());
     }
@@ -35,7 +35,7 @@ public final class ArchiveView {
     return isReadable ? null : new Outcome.RevisionCompacted(state.compactRevision());
   }
 
-  /// Iterates over every change from a revision that is not refused. Close it before the view.
+  /// Iterates over every change from a revision that is not rejected. Close it before the view.
   public HistoryWalk changes(long firstRevision) {
     return HistoryWalk.from(reader, firstRevision, 0);
   }

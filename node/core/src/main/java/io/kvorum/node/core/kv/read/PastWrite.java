@@ -74,9 +74,9 @@ public record PastWrite(ReadView view, Outcome.AnswerOmitted applied, ResponseBu
 
   /// The outcome that a readable write had, or `RevisionCompacted` or `AnswerTooLarge`.
   public Outcome read(Operation write) {
-    Outcome.Failure refusal = view.readable().refusal(applied.before());
-    if (refusal != null) {
-      return refusal;
+    Outcome.Failure rejection = view.readable().rejection(applied.before());
+    if (rejection != null) {
+      return rejection;
     }
     if (!(write instanceof Command.Txn txn)) {
       return read(write, applied.before(), applied.before());
@@ -119,9 +119,9 @@ public record PastWrite(ReadView view, Outcome.AnswerOmitted applied, ResponseBu
   private Outcome read(Operation operation, long seen, long reached) {
     RangeQuery query = queryOf(operation);
     long revision = query.revision() > 0 ? query.revision() : seen;
-    Outcome.Failure refusal = view.readable().refusal(revision);
-    if (refusal != null) {
-      return refusal;
+    Outcome.Failure rejection = view.readable().rejection(revision);
+    if (rejection != null) {
+      return rejection;
     }
     RangeResult found = RangeRead.answer(view.keysOf(revision), query, revision, null, room);
     if (found == null) {

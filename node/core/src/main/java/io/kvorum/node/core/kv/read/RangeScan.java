@@ -52,7 +52,7 @@ public final class RangeScan {
     Keyspace keys = view.keysOf(revision);
     if (query.countOnly()
         || query.range().isEmpty()
-        || view.readable().refusal(query.revision()) != null) {
+        || view.readable().rejection(query.revision()) != null) {
       return view.range(query, counts, room);
     }
     if (!query.isInKeyOrder()) {
@@ -108,7 +108,7 @@ public final class RangeScan {
 
   /// Writes as many of the next key-values as fit. Returns false if the view has compacted them.
   public boolean maybeWrite(ReadView view, int maxBytes, Sink sink) {
-    if (view.readable().refusal(revision) != null) {
+    if (view.readable().rejection(revision) != null) {
       return false;
     }
     Keyspace keys = view.keysOf(revision);

@@ -126,9 +126,9 @@ public final class ReadView implements AutoCloseable, Access.Leases {
 
   /// Answers a range: as above, or `AnswerTooLarge`.
   public Outcome range(RangeQuery query, PageCounts counts, ResponseBudget room) {
-    Outcome.Failure refusal = readable().refusal(query.revision());
-    if (refusal != null) {
-      return refusal;
+    Outcome.Failure rejection = readable().rejection(query.revision());
+    if (rejection != null) {
+      return rejection;
     }
     long read = revisionOf(query);
     RangeResult result = RangeRead.answer(keysOf(read), query, read, counts, room);
@@ -138,9 +138,9 @@ public final class ReadView implements AutoCloseable, Access.Leases {
   /// Answers a range as above, but passes its key-values to the sink. The result lists none.
   public Outcome range(
       RangeQuery query, PageCounts counts, ResponseBudget room, Consumer<KeyValue> sink) {
-    Outcome.Failure refusal = readable().refusal(query.revision());
-    if (refusal != null) {
-      return refusal;
+    Outcome.Failure rejection = readable().rejection(query.revision());
+    if (rejection != null) {
+      return rejection;
     }
     long read = revisionOf(query);
     RangeResult result = new RangeRead(keysOf(read), query, room, sink).read(read, counts);
@@ -337,9 +337,9 @@ public final class ReadView implements AutoCloseable, Access.Leases {
 
   /// As above, but for a scope. It gives up as soon as the hash is not wanted any more.
   public Optional<Outcome> hash(long revision, HashScope scope, BooleanSupplier isWanted) {
-    Outcome.Failure refusal = readable().refusal(revision);
-    if (refusal != null) {
-      return Optional.of(refusal);
+    Outcome.Failure rejection = readable().rejection(revision);
+    if (rejection != null) {
+      return Optional.of(rejection);
     }
     return new HistoryHash(this, revision <= 0 ? revision() : revision, isWanted).of(scope);
   }

@@ -6,17 +6,17 @@ import org.jspecify.annotations.Nullable;
 /// The revisions that a read may ask for.
 ///
 /// It uses the replicated compact revision. Members remove old versions at different times, but
-/// refuse the same reads.
+/// reject the same reads.
 public record ReadableRevisions(long compactRevision, long currentRevision) {
 
   /// Why the revision cannot be read; null if it can. 0 and below stand for the current one.
-  Outcome.@Nullable Failure refusal(long revision) {
+  Outcome.@Nullable Failure rejection(long revision) {
     return revision <= 0 ? null : outOfBounds(revision);
   }
 
-  /// Like [#refusal], but in a transaction, where etcd does not treat a negative revision as the
+  /// Like [#rejection], but in a transaction, where etcd does not treat a negative revision as the
   /// current one.
-  public Outcome.@Nullable Failure refusalInTxn(long revision) {
+  public Outcome.@Nullable Failure rejectionInTxn(long revision) {
     return revision == 0 ? null : outOfBounds(revision);
   }
 

@@ -15,25 +15,25 @@ record TxnRead(ReadView view, BiFunction<ReadView, RangeQuery, Outcome> ranges) 
 
   Outcome answer(Command.Txn txn) {
     TxnPath path = TxnPath.of(txn, view.present());
-    Outcome.Failure refusal = refusal(path);
-    if (refusal != null) {
-      return refusal;
+    Outcome.Failure rejection = rejection(path);
+    if (rejection != null) {
+      return rejection;
     }
     Outcome.TxnDone done = read(path);
     return done == null ? new Outcome.AnswerTooLarge() : done.atRevision(view.revision());
   }
 
-  private Outcome.@Nullable Failure refusal(TxnPath path) {
+  private Outcome.@Nullable Failure rejection(TxnPath path) {
     var nested = path.nested().iterator();
     for (Operation operation : path.branch()) {
-      Outcome.Failure refusal =
+      Outcome.Failure rejection =
           switch (operation) {
-            case RangeQuery range -> view.readable().refusalInTxn(range.revision());
-            case Command.Txn _ -> refusal(nested.next());
+            case RangeQuery range -> view.readable().rejectionInTxn(range.revision());
+            case Command.Txn _ -> rejection(nested.next());
             case Command.Put _, Command.DeleteRange _ -> throw writes();
           };
-      if (refusal != null) {
-        return refusal;
+      if (rejection != null) {
+        return rejection;
       }
     }
     return null;

@@ -1,6 +1,6 @@
 package io.kvorum.node.core.kv.v2;
 
-import io.kvorum.node.core.kv.model.V2Refusal;
+import io.kvorum.node.core.kv.model.V2Rejection;
 import java.util.stream.IntStream;
 
 /// Finds a node from the root down, so that an error can name the first missing directory.
@@ -16,7 +16,7 @@ final class V2Lookup {
     /// There is no such node.
     ///
     /// @param where the first path that is missing, or a file where a directory was needed
-    record Nothing(V2Refusal reason, String where) implements Found {}
+    record Nothing(V2Rejection reason, String where) implements Found {}
   }
 
   static Found find(V2Rows.V2Reader rows, String path) {
@@ -44,7 +44,7 @@ final class V2Lookup {
       }
     }
     return deepest.directory()
-        ? new Found.Nothing(V2Refusal.KEY_NOT_FOUND, path.substring(0, ends[missing]))
-        : new Found.Nothing(V2Refusal.NOT_A_DIRECTORY, path.substring(0, ends[missing - 1]));
+        ? new Found.Nothing(V2Rejection.KEY_NOT_FOUND, path.substring(0, ends[missing]))
+        : new Found.Nothing(V2Rejection.NOT_A_DIRECTORY, path.substring(0, ends[missing - 1]));
   }
 }

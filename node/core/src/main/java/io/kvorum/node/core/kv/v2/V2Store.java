@@ -17,7 +17,7 @@ public interface V2Store {
     return new V2View(snapshot);
   }
 
-  /// Applies a command and returns `V2Done`, `V2Expired` or `V2Refused`.
+  /// Applies a command and returns `V2Done`, `V2Expired` or `V2Rejected`.
   ///
   /// @param revision the current v3 revision, which API v2 reports but never changes
   Outcome apply(V2Command command, long revision, MemoryLimit limit);

@@ -7,14 +7,14 @@ import io.kvorum.node.core.kv.model.V2Command;
 import io.kvorum.node.core.kv.model.V2Event;
 import io.kvorum.node.core.kv.model.V2Event.Action;
 import io.kvorum.node.core.kv.model.V2Node;
-import io.kvorum.node.core.kv.model.V2Refusal;
+import io.kvorum.node.core.kv.model.V2Rejection;
 import io.kvorum.node.core.kv.store.Rows;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Applies commands to the API v2 tree, with the semantics of etcd's v2 store. A successful change
-/// takes the next index; a refused one has no effect.
+/// takes the next index; a rejected one has no effect.
 ///
 /// A change may exceed the heap, and a path may be thousands of levels deep. So nothing recurses,
 /// and large changes are written in parts (see `PartialEntry`). Reapplying a partly written command
@@ -52,19 +52,19 @@ final class V2Tree {
       }
     }
 
-    record Refused(V2Refusal reason, String cause, long index) implements Result {}
+    record Rejected(V2Rejection reason, String cause, long index) implements Result {}
   }
 
-  /// Refuses a change. It is thrown before the change has written anything.
-  private static final class RefusedException extends Exception {
+  /// Rejects a change. It is thrown before the change has written anything.
+  private static final class RejectedException extends Exception {
 
     private static final long serialVersionUID = 1;
 
-    private final transient Result.Refused refused;
+    private final transient Result.Rejected rejected;
 
-    RefusedException(Result.Refused refused) {
-      super(refused.cause(), null, false, false);
-      this.refused = refused;
+    RejectedException(Result.Rejected rejected) {
+      super(rejected.cause(), null, false, false);
+      this.rejected = rejected;
     }
   }
 
@@ -76,8 +76,8 @@ final class V2Tree {
     }
     return switch (change(command)) {
       case Result.Done done -> done.at(revision);
-      case Result.Refused(V2Refusal reason, String cause, long at) ->
-          new Outcome.V2Refused(action(command), reason, cause, at);
+      case Result.Rejected(V2Rejection reason, String cause, long at) ->
+          new Outcome.V2Rejected(action(command), reason, cause, at);
     };
   }
 
@@ -94,8 +94,8 @@ final class V2Tree {
         case V2Command.Expire _ ->
             throw new IllegalArgumentException("what expires is no single change");
       };
-    } catch (RefusedException e) {
-      return e.refused;
+    } catch (RejectedException e) {
+      return e.rejected;
     }
   }
 
@@ -150,7 +150,7 @@ final class V2Tree {
     return first.isEmpty() ? null : first.getFirst();
   }
 
-  private Result set(V2Command.Set set) throws RefusedException {
+  private Result set(V2Command.Set set) throws RejectedException {
     if (set.lifetime().refresh()) {
       V2Entry present = find(set.path());
       return set(set, present.value(), present);
@@ -159,12 +159,12 @@ final class V2Tree {
   }
 
   private Result set(V2Command.Set set, String value, @Nullable V2Entry old)
-      throws RefusedException {
+      throws RejectedException {
     return make(
         new Made(Action.SET, set.path(), set.directory(), value, set.lifetime(), set.now()), old);
   }
 
-  private Result create(V2Command.Create create) throws RefusedException {
+  private Result create(V2Command.Create create) throws RejectedException {
     String path = create.path();
     if (create.unique()) {
       String digits = Long.toString(V2Rows.index(rows) + 1);
@@ -191,7 +191,7 @@ final class V2Tree {
       long now) {}
 
   /// @param replaced the existing node to replace; null if there must be none
-  private Result make(Made made, @Nullable V2Entry replaced) throws RefusedException {
+  private Result make(Made made, @Nullable V2Entry replaced) throws RejectedException {
     String path = made.path();
     checkWritable(path);
     long index = V2Rows.index(rows) + 1;
@@ -201,10 +201,10 @@ final class V2Tree {
     }
     int missing = endOfFirstMissing(path);
     if (made.action() == Action.CREATE && V2Rows.find(rows, path) != null) {
-      throw refused(V2Refusal.KEY_EXISTS, path);
+      throw rejected(V2Rejection.KEY_EXISTS, path);
     }
     if (replaced != null && replaced.directory()) {
-      throw refused(V2Refusal.NOT_A_FILE, path);
+      throw rejected(V2Rejection.NOT_A_FILE, path);
     }
     for (int end = missing; end > 0; end = path.indexOf('/', end + 1)) {
       rows.put(V2Rows.nodeKey(path.substring(0, end)), V2Rows.entry(V2Entry.newDirectory(index)));
@@ -219,17 +219,17 @@ final class V2Tree {
     return done(new V2Event(made.action(), entry.shown(path, made.now()), before, silent));
   }
 
-  private Result update(V2Command.Update update) throws RefusedException {
+  private Result update(V2Command.Update update) throws RejectedException {
     checkWritable(update.path());
     V2Entry old = find(update.path());
     if (old.directory() && !update.value().isEmpty()) {
-      throw refused(V2Refusal.NOT_A_FILE, update.path());
+      throw rejected(V2Rejection.NOT_A_FILE, update.path());
     }
     return rewrite(
         Action.UPDATE, update.path(), old, update.value(), update.lifetime(), update.now());
   }
 
-  private Result swap(V2Command.CompareAndSwap swap) throws RefusedException {
+  private Result swap(V2Command.CompareAndSwap swap) throws RejectedException {
     checkWritable(swap.path());
     V2Entry old = find(swap.path());
     compare(swap.path(), old, swap.expected());
@@ -253,21 +253,21 @@ final class V2Tree {
         new V2Event(action, entry.shown(path, now), old.shown(path, now), lifetime.refresh()));
   }
 
-  private Result delete(V2Command.Delete delete) throws RefusedException {
+  private Result delete(V2Command.Delete delete) throws RejectedException {
     checkWritable(delete.path());
     V2Entry entry = find(delete.path());
     if (entry.directory()) {
       if (!delete.directory() && !delete.recursive()) {
-        throw refused(V2Refusal.NOT_A_FILE, delete.path());
+        throw rejected(V2Rejection.NOT_A_FILE, delete.path());
       }
       if (!delete.recursive() && hasChildren(delete.path())) {
-        throw refused(V2Refusal.DIRECTORY_NOT_EMPTY, delete.path());
+        throw rejected(V2Rejection.DIRECTORY_NOT_EMPTY, delete.path());
       }
     }
     return end(Action.DELETE, delete.path(), entry, delete.now());
   }
 
-  private Result delete(V2Command.CompareAndDelete delete) throws RefusedException {
+  private Result delete(V2Command.CompareAndDelete delete) throws RejectedException {
     V2Entry entry = find(delete.path());
     compare(delete.path(), entry, delete.expected());
     return end(Action.COMPARE_AND_DELETE, delete.path(), entry, delete.now());
@@ -367,16 +367,16 @@ final class V2Tree {
     }
   }
 
-  private void checkWritable(String path) throws RefusedException {
+  private void checkWritable(String path) throws RejectedException {
     if (path.equals("/")) {
-      throw refused(V2Refusal.ROOT_READ_ONLY, "/");
+      throw rejected(V2Rejection.ROOT_READ_ONLY, "/");
     }
   }
 
   private void compare(String path, V2Entry entry, V2Command.Expected expected)
-      throws RefusedException {
+      throws RejectedException {
     if (entry.directory()) {
-      throw refused(V2Refusal.NOT_A_FILE, path.equals("/") ? "" : path);
+      throw rejected(V2Rejection.NOT_A_FILE, path.equals("/") ? "" : path);
     }
     var differences = new ArrayList<String>(2);
     if (!expected.value().isEmpty() && !expected.value().equals(entry.value())) {
@@ -387,20 +387,20 @@ final class V2Tree {
           "[" + Long.toUnsignedString(expected.index()) + " != " + entry.modified() + "]");
     }
     if (!differences.isEmpty()) {
-      throw refused(V2Refusal.COMPARE_FAILED, String.join(" ", differences));
+      throw rejected(V2Rejection.COMPARE_FAILED, String.join(" ", differences));
     }
   }
 
   /// Returns the length of the path of the first missing ancestor, or -1 if all exist.
-  private int endOfFirstMissing(String path) throws RefusedException {
+  private int endOfFirstMissing(String path) throws RejectedException {
     String parent = V2Rows.parent(path);
     return switch (V2Lookup.find(rows, parent)) {
       case V2Lookup.Found.Node(V2Entry entry) when entry.directory() -> -1;
-      case V2Lookup.Found.Node _ -> throw refused(V2Refusal.NOT_A_DIRECTORY, parent);
-      case V2Lookup.Found.Nothing(V2Refusal reason, String where)
-          when reason == V2Refusal.KEY_NOT_FOUND ->
+      case V2Lookup.Found.Node _ -> throw rejected(V2Rejection.NOT_A_DIRECTORY, parent);
+      case V2Lookup.Found.Nothing(V2Rejection reason, String where)
+          when reason == V2Rejection.KEY_NOT_FOUND ->
           where.length();
-      case V2Lookup.Found.Nothing(V2Refusal reason, String where) -> throw refused(reason, where);
+      case V2Lookup.Found.Nothing(V2Rejection reason, String where) -> throw rejected(reason, where);
     };
   }
 
@@ -410,23 +410,23 @@ final class V2Tree {
   }
 
   /// The node, or null when it or a directory above it does not exist.
-  private @Nullable V2Entry findOrNull(String path) throws RefusedException {
+  private @Nullable V2Entry findOrNull(String path) throws RejectedException {
     V2Lookup.Found found = V2Lookup.find(rows, path);
     return switch (found) {
       case V2Lookup.Found.Node(V2Entry entry) -> entry;
-      case V2Lookup.Found.Nothing(V2Refusal reason, String where) -> {
-        if (reason != V2Refusal.KEY_NOT_FOUND) {
-          throw refused(reason, where);
+      case V2Lookup.Found.Nothing(V2Rejection reason, String where) -> {
+        if (reason != V2Rejection.KEY_NOT_FOUND) {
+          throw rejected(reason, where);
         }
         yield null;
       }
     };
   }
 
-  private V2Entry find(String path) throws RefusedException {
+  private V2Entry find(String path) throws RejectedException {
     return switch (V2Lookup.find(rows, path)) {
       case V2Lookup.Found.Node(V2Entry entry) -> entry;
-      case V2Lookup.Found.Nothing(V2Refusal reason, String where) -> throw refused(reason, where);
+      case V2Lookup.Found.Nothing(V2Rejection reason, String where) -> throw rejected(reason, where);
     };
   }
 
@@ -438,7 +438,7 @@ final class V2Tree {
     return entry;
   }
 
-  private RefusedException refused(V2Refusal reason, String cause) {
-    return new RefusedException(new Result.Refused(reason, cause, V2Rows.index(rows)));
+  private RejectedException rejected(V2Rejection reason, String cause) {
+    return new RejectedException(new Result.Rejected(reason, cause, V2Rows.index(rows)));
   }
 }

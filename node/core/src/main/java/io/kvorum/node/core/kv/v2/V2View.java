@@ -4,7 +4,7 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.model.V2Event;
 import io.kvorum.node.core.kv.model.V2Node;
-import io.kvorum.node.core.kv.model.V2Refusal;
+import io.kvorum.node.core.kv.model.V2Rejection;
 import io.kvorum.node.core.kv.store.KvStore;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,14 +26,14 @@ public final class V2View {
     return V2Rows.index(rows);
   }
 
-  /// Reads a node with its children or all its descendants: `V2Done`, `V2Refused` or
+  /// Reads a node with its children or all its descendants: `V2Done`, `V2Rejected` or
   /// `AnswerTooLarge`. A node whose name starts with "_" is returned only when requested by name.
   ///
   /// @param now in nanoseconds since 1970
   public Outcome get(String path, boolean recursive, long now, ResponseBudget room) {
     return switch (V2Lookup.find(rows, path)) {
-      case V2Lookup.Found.Nothing(V2Refusal reason, String where) ->
-          new Outcome.V2Refused(V2Event.Action.GET, reason, where, index());
+      case V2Lookup.Found.Nothing(V2Rejection reason, String where) ->
+          new Outcome.V2Rejected(V2Event.Action.GET, reason, where, index());
       case V2Lookup.Found.Node(V2Entry entry) -> {
         V2Node shown = entry.shown(path, now);
         V2Node node =

@@ -84,8 +84,8 @@ final class ArchiveChangesTest {
     finish(new Compaction(store, () -> Long.MAX_VALUE, broken::add));
 
     assertThat(broken).map(Hold::archive).containsExactly("old");
-    assertThat(archive().refusal(18)).isEqualTo(new Outcome.RevisionCompacted(21));
-    assertThat(archive().refusal(19)).isNull();
+    assertThat(archive().rejection(18)).isEqualTo(new Outcome.RevisionCompacted(21));
+    assertThat(archive().rejection(19)).isNull();
     // What revisions 20 and 21 have replaced.
     assertThat(archive().heldBytes()).isEqualTo(2 * Rows.cost(Bytes.utf8("k"), 100));
   }
@@ -97,7 +97,7 @@ final class ArchiveChangesTest {
     apply(new Command.Compact(22));
     finish(new Compaction(store));
 
-    assertThat(archive().refusal(21)).isNull();
+    assertThat(archive().rejection(21)).isNull();
     assertThat(archive().heldBytes()).isZero();
   }
 

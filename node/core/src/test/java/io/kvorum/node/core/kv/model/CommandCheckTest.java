@@ -29,7 +29,7 @@ final class CommandCheckTest {
               delete -> branch.add(random.nextBoolean() ? delete : txn(List.of(delete))));
           branch.add(Command.Put.of(key, Bytes.EMPTY));
 
-          assertThat(CommandCheck.refusal(txn(branch), MAX_OPERATIONS).isPresent())
+          assertThat(CommandCheck.rejection(txn(branch), MAX_OPERATIONS).isPresent())
               .isEqualTo(deletes.stream().anyMatch(delete -> delete.range().wants(key)));
         });
   }
@@ -40,8 +40,8 @@ final class CommandCheckTest {
     Operation read = RangeQuery.of(Bytes.utf8("k"));
     Command.Txn twoLevels = txn(Collections.nCopies(40, txn(Collections.nCopies(40, read))));
 
-    assertThat(CommandCheck.refusal(twoLevels, MAX_OPERATIONS)).isEmpty();
-    assertThat(CommandCheck.refusal(txn(Collections.nCopies(40, twoLevels)), MAX_OPERATIONS))
+    assertThat(CommandCheck.rejection(twoLevels, MAX_OPERATIONS)).isEmpty();
+    assertThat(CommandCheck.rejection(txn(Collections.nCopies(40, twoLevels)), MAX_OPERATIONS))
         .contains(new Outcome.TooManyOperations(MAX_OPERATIONS));
   }
 

@@ -65,7 +65,7 @@ final class ResponseBudgetTest {
   }
 
   @Test
-  void wholeRange_isRefusedBeforeItIsRead() {
+  void wholeRange_isRejectedBeforeItIsRead() {
     assertThat(read(all())).isEqualTo(new Outcome.AnswerTooLarge());
     assertThat(taken.get()).isLessThan(2 * ROOM);
     assertThat(read(all().withKeysOnly())).isEqualTo(new Outcome.AnswerTooLarge());

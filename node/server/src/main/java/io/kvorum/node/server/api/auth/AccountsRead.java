@@ -73,21 +73,21 @@ final class AccountsRead<T> extends UnaryCall<T> {
 
   private void serve() {
     Accounts accounts = backend.accounts();
-    ApiError refusal = caller.refusal(accounts, Access::root);
-    if (refusal != null
+    ApiError rejection = caller.rejection(accounts, Access::root);
+    if (rejection != null
         && caller instanceof ClientIdentity.Known(Identity identity, _)
         && !identity.user().isEmpty()
         && accounts.user(identity.user()).isPresent()
         && isOwn.test(identity, accounts)) {
-      refusal = null;
+      rejection = null;
     }
-    if (refusal == null) {
-      refusal = missing.apply(accounts);
+    if (rejection == null) {
+      rejection = missing.apply(accounts);
     }
-    if (refusal == null) {
+    if (rejection == null) {
       respond(response.apply(accounts, header(backend.revision())));
     } else {
-      fail(refusal);
+      fail(rejection);
     }
   }
 }

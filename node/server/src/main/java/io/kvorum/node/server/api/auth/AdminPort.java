@@ -15,7 +15,7 @@ import io.kvorum.node.proto.etcd.AuthenticateRequest;
 import io.kvorum.node.proto.etcd.AuthenticateResponse;
 import io.kvorum.node.proto.standby.StandbyGrpc;
 import io.kvorum.node.transport.limits.ConnectionMemory;
-import io.kvorum.node.transport.logging.RefusalLog;
+import io.kvorum.node.transport.logging.RejectionLog;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.tls.TlsReloader;
 import java.nio.charset.StandardCharsets;
@@ -89,7 +89,7 @@ public final class AdminPort implements ServerInterceptor {
       client.onCompleted();
     } else {
       ConnectionMemory connection = ConnectionMemory.OF_CALL.get();
-      RefusalLog.LOGINS.record(
+      RejectionLog.LOGINS.record(
           connection == null ? null : connection.remote(), "invalid password of the admin port");
       client.onError(ApiError.AUTH_FAILED.exception());
     }

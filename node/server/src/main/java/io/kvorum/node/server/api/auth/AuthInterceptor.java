@@ -27,7 +27,7 @@ import io.kvorum.node.transport.limits.Share;
 import io.kvorum.node.transport.metrics.GrpcMetrics;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.Methods;
-import io.kvorum.node.transport.rpc.StreamRefusal;
+import io.kvorum.node.transport.rpc.StreamRejection;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayDeque;
 import java.util.function.BooleanSupplier;
@@ -153,11 +153,12 @@ final class AuthInterceptor implements ServerInterceptor {
     return token instanceof TokenProvider.Resolution.Valid(_, long index) ? index : 0;
   }
 
-  /// A sick member may never apply the token, or the `auth disable` that made the client drop it.
+  /// A degraded member may never apply the token, or the `auth disable` that made the client drop
+  /// it.
   private boolean maybeSendAway(ServerCall<?, ?> call, Metadata headers) {
     return drainsClients.getAsBoolean()
         && call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.BIDI_STREAMING
-        && StreamRefusal.maybeRefuse(call, headers);
+        && StreamRejection.maybeReject(call, headers);
   }
 
   boolean isClosed() {
@@ -188,7 +189,7 @@ final class AuthInterceptor implements ServerInterceptor {
     return () -> named(name, role);
   }
 
-  /// A revoked certificate is refused like that of a deleted user: no user has its role's name.
+  /// A revoked certificate is rejected like that of a deleted user: no user has its role's name.
   private ClientIdentity named(String name, String role) {
     Accounts accounts = views.accounts();
     boolean isRevoked = !role.isEmpty() && accounts.role(role).isEmpty();
@@ -230,9 +231,9 @@ final class AuthInterceptor implements ServerInterceptor {
       ClientIdentity caller) {
     Share share = shareOf(caller);
     GrpcMetrics.calledBy(share);
-    ApiError refusal = refusal(call.getMethodDescriptor().getFullMethodName(), caller);
-    if (refusal != null) {
-      call.close(refusal.status(), new Metadata());
+    ApiError rejection = rejection(call.getMethodDescriptor().getFullMethodName(), caller);
+    if (rejection != null) {
+      call.close(rejection.status(), new Metadata());
       return new ServerCall.Listener<>() {};
     }
     Context context =
@@ -259,11 +260,11 @@ final class AuthInterceptor implements ServerInterceptor {
     return Contexts.interceptCall(context, call, headers, next);
   }
 
-  private @Nullable ApiError refusal(String method, ClientIdentity caller) {
+  private @Nullable ApiError rejection(String method, ClientIdentity caller) {
     return switch (Methods.named(method).callers()) {
       case ANYONE, HANDLER -> null;
-      case USER -> caller.refusal(views.accounts(), Access::anyUser);
-      case ROOT -> caller.refusal(views.accounts(), Access::root);
+      case USER -> caller.rejection(views.accounts(), Access::anyUser);
+      case ROOT -> caller.rejection(views.accounts(), Access::root);
     };
   }
 

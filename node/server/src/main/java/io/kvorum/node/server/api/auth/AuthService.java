@@ -143,9 +143,9 @@ final class AuthService extends AuthGrpc.AuthImplBase {
       UnaryCall<?> call,
       Function<String, AuthCommand> command) {
     ClientIdentity.Credentials credentials = ClientIdentity.Credentials.current();
-    ApiError refusal = credentials.caller().refusal(backend.accounts(), Access::root);
-    if (refusal != null) {
-      call.fail(refusal);
+    ApiError rejection = credentials.caller().rejection(backend.accounts(), Access::root);
+    if (rejection != null) {
+      call.fail(rejection);
     } else if (Passwords.isTooLong(password)) {
       call.fail(ApiError.PASSWORD_TOO_LONG);
     } else if (!passwords.offerHashing(

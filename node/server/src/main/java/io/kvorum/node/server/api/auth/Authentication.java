@@ -28,7 +28,7 @@ public final class Authentication implements AutoCloseable {
 
   /// @param timeoutMillis how long a call waits for this member to apply its token
   /// @param appliedIndex the applied index at start
-  /// @param drainsClients whether the member is sick and sends its clients away
+  /// @param drainsClients whether the member is degraded and sends its clients away
   public Authentication(
       LatestView views,
       ClientMemory memory,
@@ -58,7 +58,7 @@ public final class Authentication implements AutoCloseable {
   /// Whether an HTTP request may do what only root may.
   public boolean isRoot(HttpCall call) {
     return !interceptor.isClosed()
-        && interceptor.caller(call).refusal(views.accounts(), Access::root) == null;
+        && interceptor.caller(call).rejection(views.accounts(), Access::root) == null;
   }
 
   /// The order matters: a token must be stored before the calls that wait for it resume.

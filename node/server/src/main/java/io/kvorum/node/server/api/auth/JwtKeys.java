@@ -64,7 +64,7 @@ final class JwtKeys {
     }
   }
 
-  /// Nimbus refuses the short secrets that etcd takes. Filling them changes no signature.
+  /// Nimbus rejects the short secrets that etcd takes. Filling them changes no signature.
   private static JwtKeys shared(TokenSpec.Jwt spec) throws JOSEException {
     byte[] secret = secret(spec.privateKeyFile());
     byte[] filled = Arrays.copyOf(secret, Math.max(secret.length, HMAC_BLOCK_BYTES));
@@ -136,7 +136,7 @@ final class JwtKeys {
   }
 
   /// Whether the token is signed with the configured algorithm and key. Nimbus skips stray
-  /// characters in a signature, and etcd refuses them.
+  /// characters in a signature, and etcd rejects them.
   boolean isGenuine(JWSObject token) throws JOSEException {
     Base64URL signature = token.getSignature();
     return algorithm.equals(token.getHeader().getAlgorithm())

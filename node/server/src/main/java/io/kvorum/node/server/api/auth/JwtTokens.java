@@ -80,7 +80,7 @@ final class JwtTokens implements TokenProvider {
       SignedJWT parsed = SignedJWT.parse(token);
       return keys.isGenuine(parsed) ? claimed(parsed.getJWTClaimsSet(), accounts) : BAD;
     } catch (ParseException | JOSEException | RuntimeException malformed) {
-      // Anybody can send a header, and Nimbus refuses some with unchecked exceptions.
+      // Anybody can send a header, and Nimbus rejects some with unchecked exceptions.
       return BAD;
     }
   }

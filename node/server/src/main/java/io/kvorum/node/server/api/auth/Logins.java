@@ -8,7 +8,7 @@ import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.auth.User;
 import io.kvorum.node.core.kv.model.AuthCommand;
-import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.AuthRejection;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.replica.Answer;
@@ -19,7 +19,7 @@ import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.status.RaftStatus;
-import io.kvorum.node.transport.logging.RefusalLog;
+import io.kvorum.node.transport.logging.RejectionLog;
 import io.kvorum.node.transport.rpc.ApiError;
 import java.util.List;
 import java.util.Optional;
@@ -142,7 +142,7 @@ final class Logins {
     /// @param cause only for the log, so that clients cannot learn whether a user exists
     private void reject(ApiError error, String cause) {
       // The next attempt may never get this far, and a guess must not go unnoticed.
-      RefusalLog.LOGINS.record(connection.remote(), cause + ", user " + request.getName());
+      RejectionLog.LOGINS.record(connection.remote(), cause + ", user " + request.getName());
       if (attempt == FORWARDED) {
         forward(NOBODY, 0, Bytes.EMPTY, _ -> retry());
       } else {
@@ -232,8 +232,8 @@ final class Logins {
             @Override
             protected void answered(Answer answer) {
               boolean stale =
-                  answer instanceof Answer.Applied(Outcome.Unauthorized(AuthRefusal reason))
-                      && reason == AuthRefusal.OLD_REVISION;
+                  answer instanceof Answer.Applied(Outcome.Unauthorized(AuthRejection reason))
+                      && reason == AuthRejection.OLD_REVISION;
               if (stale && attempt < MAX_ATTEMPTS) {
                 retry();
               } else {

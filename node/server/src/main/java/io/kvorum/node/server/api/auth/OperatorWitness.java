@@ -31,7 +31,7 @@ public record OperatorWitness(
   private boolean isTrusted(ServerCall<?, ?> call) {
     return hasAdminPort
         ? AdminPort.ADMITTED.get() && AdminPort.hasCertificate(call)
-        : ClientIdentity.Credentials.KEY.get().caller().refusal(accounts.get(), Access::root)
+        : ClientIdentity.Credentials.KEY.get().caller().rejection(accounts.get(), Access::root)
             == null;
   }
 }

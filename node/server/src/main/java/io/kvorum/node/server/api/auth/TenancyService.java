@@ -6,7 +6,7 @@ import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.auth.AuthRole;
 import io.kvorum.node.core.kv.auth.User;
 import io.kvorum.node.core.kv.model.AuthCommand;
-import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.AuthRejection;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.ResponseBudget;
@@ -48,7 +48,7 @@ public final class TenancyService extends TenancyGrpc.TenancyImplBase {
       }
 
       @Override
-      protected @Nullable AuthRefusal refusal(Access access, ReadView view) {
+      protected @Nullable AuthRejection rejection(Access access, ReadView view) {
         return access.root();
       }
 

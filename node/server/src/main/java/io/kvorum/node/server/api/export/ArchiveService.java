@@ -46,7 +46,7 @@ public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
   @Override
   public void changes(ChangesRequest request, StreamObserver<ChangesResponse> client) {
     if (request.getFirstRevision() < 1 || request.getMaxBytes() < 0) {
-      refuse(client, "first_revision must be at least 1, and max_bytes at least 0");
+      reject(client, "first_revision must be at least 1, and max_bytes at least 0");
       return;
     }
     var paced = new BackupCall<>((ServerCallStreamObserver<ChangesResponse>) client);
@@ -59,7 +59,7 @@ public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
               }
 
               @Override
-              protected LongAdder refusals() {
+              protected LongAdder rejections() {
                 return backend.counters().readsFailed;
               }
             }));
@@ -68,10 +68,10 @@ public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
   private void send(ChangesRequest request, UnaryCall<?> call, BackupCall<ChangesResponse> paced) {
     ReadView view = backend.retainView();
     long unixMillis = System.currentTimeMillis();
-    Outcome.Failure refusal = view.archive().refusal(request.getFirstRevision());
-    if (refusal != null) {
+    Outcome.Failure rejection = view.archive().rejection(request.getFirstRevision());
+    if (rejection != null) {
       view.close();
-      call.fail(ApiErrors.of(refusal));
+      call.fail(ApiErrors.of(rejection));
       return;
     }
     var writer = new ChangesWriter(paced, call.header(view.revision()));
@@ -82,9 +82,9 @@ public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
   public void hold(HoldRequest request, StreamObserver<HoldResponse> client) {
     long first = request.getFirstRevision();
     if (request.getArchive().isEmpty() || request.getArchiveBytes().size() > MAX_NAME_BYTES) {
-      refuse(client, "the archive's name must have 1 to %d bytes".formatted(MAX_NAME_BYTES));
+      reject(client, "the archive's name must have 1 to %d bytes".formatted(MAX_NAME_BYTES));
     } else if (first < 0 || (first > 0 && request.getMaxBytes() < 1)) {
-      refuse(client, "a hold needs a first_revision and max_bytes of at least 1");
+      reject(client, "a hold needs a first_revision and max_bytes of at least 1");
     } else {
       admission.propose(
           first == 0
@@ -121,7 +121,7 @@ public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
   @Override
   public void clock(ClockRequest request, StreamObserver<ClockResponse> client) {
     if (request.getRevisionsCount() > MAX_CLOCK_REVISIONS) {
-      refuse(client, "ask for at most %d revisions".formatted(MAX_CLOCK_REVISIONS));
+      reject(client, "ask for at most %d revisions".formatted(MAX_CLOCK_REVISIONS));
       return;
     }
     var response = ClockResponse.newBuilder();
@@ -137,7 +137,7 @@ public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
     client.onCompleted();
   }
 
-  private static void refuse(StreamObserver<?> client, String reason) {
+  private static void reject(StreamObserver<?> client, String reason) {
     client.onError(
         Status.INVALID_ARGUMENT.withDescription("kvorum: " + reason).asRuntimeException());
   }

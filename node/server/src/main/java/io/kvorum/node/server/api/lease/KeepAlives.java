@@ -95,7 +95,7 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
     CompletableFuture<Renewed> renewal = begin(request.getID());
     pending.add(renewal);
     backlog.renewals.incrementAndGet();
-    // A refusal ends the stream, so nothing behind it is renewed.
+    // A rejection ends the stream, so nothing behind it is renewed.
     requestHeldBack = !renewal.isCompletedExceptionally();
     if (pending.size() == 1) {
       backlog.count(share, 1);

@@ -5,7 +5,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.auth.Access;
-import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.AuthRejection;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Lease;
@@ -130,12 +130,12 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   @Override
   public void leaseTimeToLive(
       LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> client) {
-    ApiError refusal =
-        refusal(
+    ApiError rejection =
+        rejection(
             ClientIdentity.Credentials.current(),
             (access, view) -> access.use(request.getID(), view));
-    if (refusal != null) {
-      client.onError(refusal.exception());
+    if (rejection != null) {
+      client.onError(rejection.exception());
       return;
     }
     var read = new TimeToLiveRead(request, client);
@@ -178,7 +178,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     }
 
     @Override
-    protected @Nullable AuthRefusal refusal(Access access, ReadView view) {
+    protected @Nullable AuthRejection rejection(Access access, ReadView view) {
       return access.readAll(request.getID(), view);
     }
 
@@ -209,14 +209,14 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     }
   }
 
-  private @Nullable ApiError refusal(
+  private @Nullable ApiError rejection(
       ClientIdentity.Credentials credentials,
-      BiFunction<Access, ReadView, @Nullable AuthRefusal> want) {
+      BiFunction<Access, ReadView, @Nullable AuthRejection> want) {
     if (!backend.accounts().enabled()) {
       return null;
     }
     try (ReadView view = backend.retainView()) {
-      return credentials.caller().refusal(view.accounts(), access -> want.apply(access, view));
+      return credentials.caller().rejection(view.accounts(), access -> want.apply(access, view));
     }
   }
 
@@ -236,9 +236,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       }
 
       @Override
-      protected @Nullable AuthRefusal refusal(Access access, ReadView view) {
+      protected @Nullable AuthRejection rejection(Access access, ReadView view) {
         tenant = access.tenant() == null ? null : access;
-        return tenant == null ? refusalOfList(access, view) : access.anyUser();
+        return tenant == null ? rejectionOfList(access, view) : access.anyUser();
       }
 
       @Override
@@ -287,11 +287,11 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   }
 
   /// Listing leases requires read permission for every attached key.
-  private static @Nullable AuthRefusal refusalOfList(Access access, ReadView view) {
+  private static @Nullable AuthRejection rejectionOfList(Access access, ReadView view) {
     if (access.root() == null) {
       return null;
     }
-    AuthRefusal reason = access.anyUser();
+    AuthRejection reason = access.anyUser();
     for (Lease lease : reason == null ? view.leases() : List.<Lease>of()) {
       reason = reason == null ? access.readAll(lease.id(), view) : reason;
     }
@@ -321,9 +321,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   /// Renewing a lease keeps its keys alive, so it requires write permission for them.
   private CompletableFuture<LeaseKeepAliveResponse> renew(
       long id, ClientIdentity.Credentials credentials, Context context) {
-    ApiError refusal = refusal(credentials, (access, view) -> access.writeAll(id, view));
-    if (refusal != null) {
-      return CompletableFuture.failedFuture(new CallFailedException(refusal));
+    ApiError rejection = rejection(credentials, (access, view) -> access.writeAll(id, view));
+    if (rejection != null) {
+      return CompletableFuture.failedFuture(new CallFailedException(rejection));
     }
     var response =
         LeaseKeepAliveResponse.newBuilder().setHeader(backend.header(backend.revision())).setID(id);

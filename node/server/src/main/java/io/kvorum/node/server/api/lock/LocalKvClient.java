@@ -64,7 +64,7 @@ final class LocalKvClient {
     var credentials = ClientIdentity.Credentials.current();
     ClientIdentity caller = credentials.caller();
     Accounts accounts = backend.accounts();
-    if (!accounts.enabled() || caller.refusal(accounts, Access::anyUser) != null) {
+    if (!accounts.enabled() || caller.rejection(accounts, Access::anyUser) != null) {
       return credentials;
     }
     var login = Login.of(caller, accounts);
@@ -124,9 +124,9 @@ final class LocalKvClient {
   LocalWatch watch(ByteString key, ByteString rangeEnd, long fromRevision, boolean noPuts) {
     KeyRange range = KeyRange.of(Bytes.wrap(key.toByteArray()), Bytes.wrap(rangeEnd.toByteArray()));
     ClientIdentity caller = ClientIdentity.Credentials.KEY.get(context).caller();
-    ApiError refusal = caller.refusal(parts.backend().accounts(), access -> access.read(range));
-    if (refusal != null) {
-      throw passedOn(refusal.exception());
+    ApiError rejection = caller.rejection(parts.backend().accounts(), access -> access.read(range));
+    if (rejection != null) {
+      throw passedOn(rejection.exception());
     }
     return new LocalWatch(parts.hub(), caller, range, fromRevision, noPuts);
   }
@@ -154,14 +154,14 @@ final class LocalKvClient {
   }
 
   private static RuntimeException failure(Exception failed) {
-    return failed.getCause() instanceof StatusRuntimeException refused
-        ? passedOn(refused)
+    return failed.getCause() instanceof StatusRuntimeException rejected
+        ? passedOn(rejected)
         : new CompletionException(failed.getCause());
   }
 
-  private static StatusRuntimeException passedOn(StatusRuntimeException refused) {
+  private static StatusRuntimeException passedOn(StatusRuntimeException rejected) {
     return Status.UNKNOWN
-        .withDescription(refused.getStatus().getDescription())
+        .withDescription(rejected.getStatus().getDescription())
         .asRuntimeException();
   }
 

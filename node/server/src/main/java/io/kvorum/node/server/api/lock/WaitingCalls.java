@@ -133,8 +133,8 @@ final class WaitingCalls {
     private void work() {
       try {
         work.run();
-      } catch (StatusRuntimeException refused) {
-        fail(client, refused);
+      } catch (StatusRuntimeException rejected) {
+        fail(client, rejected);
       } catch (InterruptedException ended) {
         fail(client, end.asRuntimeException());
       } finally {

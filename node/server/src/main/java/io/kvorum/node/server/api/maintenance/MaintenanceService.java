@@ -116,7 +116,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
               @Override
               protected void succeeded(Answer answer) {
                 switch (decision(request)) {
-                  case DowngradeJob.Decision.Refused(ApiError error) -> fail(error);
+                  case DowngradeJob.Decision.Rejected(ApiError error) -> fail(error);
                   case DowngradeJob.Decision.Granted _ -> respond(downgraded(this));
                   case DowngradeJob.Decision.Change(RecordChange change) ->
                       announce(change, client);
@@ -328,7 +328,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
             switch (outcome) {
               case Outcome.Hashed hashed -> respond(response.apply(this, hashed));
               case Outcome.Failure failure -> fail(ApiErrors.of(failure));
-              default -> throw Invariant.unreachable("a hash is a hash or refused");
+              default -> throw Invariant.unreachable("a hash is a hash or rejected");
             }
           }
         };

@@ -3,13 +3,13 @@ package io.kvorum.node.server.api.watch;
 import io.grpc.Status;
 import io.kvorum.node.transport.rpc.ApiError;
 
-/// Every reason why a member refuses or ends a watch. `WatchEndsIT` needs a case for each.
+/// Every reason why a member rejects or ends a watch. `WatchEndsIT` needs a case for each.
 ///
-/// Stock clients notice a refusal, a compact revision and the end of their stream. At any other
+/// Stock clients notice a rejection, a compact revision and the end of their stream. At any other
 /// cancellation, the Go client closes its channel without an error. So a member sends none, unless
 /// the client has asked for it.
 enum CancelReason {
-  // A new watch is refused.
+  // A new watch is rejected.
   EMPTY_RANGE("mvcc: watcher range is empty"),
   NEGATIVE_REVISION("etcdserver: mvcc: required revision has been compacted"),
   DUPLICATE_ID("mvcc: duplicate watch ID provided on the WatchStream"),
@@ -25,7 +25,7 @@ enum CancelReason {
           + " the watch's fragment option, or read the keys again"),
   PERMISSION_LOST("rpc error: code = PermissionDenied desc = etcdserver: permission denied"),
 
-  // The stream ends as unavailable. Its client logs in again, and resumes or is refused.
+  // The stream ends as unavailable. Its client logs in again, and resumes or is rejected.
   LOGIN_ENDED("kvorum: the watch's login is no longer valid; log in and watch again"),
   ALL_PERMISSIONS_LOST("kvorum: the watch's user may no longer read its keys");
 
@@ -48,8 +48,8 @@ enum CancelReason {
     return new Text(format.formatted(details));
   }
 
-  static Text denied(ApiError refusal) {
-    Status status = refusal.status();
+  static Text denied(ApiError rejection) {
+    Status status = rejection.status();
     String code =
         switch (status.getCode()) {
           case PERMISSION_DENIED -> "PermissionDenied";

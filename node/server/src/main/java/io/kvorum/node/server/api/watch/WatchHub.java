@@ -260,7 +260,7 @@ public final class WatchHub implements StateObserver {
     // Allow a quarter extra, because some watchers may be gone when the request is processed.
     if (queuedCreateBytes.addAndGet(bytes) + watchers.bytes() > settings.watcherBytes() / 4 * 5) {
       queuedCreateBytes.addAndGet(-bytes);
-      refuse(create.stream(), CancelReason.NO_MEMORY.text());
+      reject(create.stream(), CancelReason.NO_MEMORY.text());
       return;
     }
     post(() -> {
@@ -274,9 +274,9 @@ public final class WatchHub implements StateObserver {
     post(() -> responses.afterResponses(stream, receipt));
   }
 
-  /// Refuses a create request.
-  void refuse(WatchStream stream, CancelReason.Text reason) {
-    post(() -> requests.refuse(stream, reason));
+  /// Rejects a create request.
+  void reject(WatchStream stream, CancelReason.Text reason) {
+    post(() -> requests.reject(stream, reason));
   }
 
   void cancel(WatchStream stream, long id) {

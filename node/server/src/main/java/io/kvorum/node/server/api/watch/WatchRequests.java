@@ -57,19 +57,19 @@ final class WatchRequests {
     // Permissions may have changed since the request was read. Later changes cause a recheck.
     Accounts accounts = source.accounts();
     Login owner = stream.intern(Login.of(create.owner(), accounts));
-    ApiError refusal = refusal(owner, create.options().range(), accounts);
-    if (refusal != null) {
-      refuse(stream, CancelReason.denied(refusal));
+    ApiError rejection = rejection(owner, create.options().range(), accounts);
+    if (rejection != null) {
+      reject(stream, CancelReason.denied(rejection));
       return;
     }
     if (create.requestedId() != 0 && stream.watcher(create.requestedId()) != null) {
-      refuse(stream, CancelReason.DUPLICATE_ID.text());
+      reject(stream, CancelReason.DUPLICATE_ID.text());
       return;
     }
     if (watchers.bytes() + create.options().bytes()
         > memoryBytes
             - (stream.watcherBytes() + stream.group.contestedBytes()) / USED_PER_FREE_BYTE) {
-      refuse(stream, CancelReason.NO_MEMORY.text());
+      reject(stream, CancelReason.NO_MEMORY.text());
       return;
     }
     long now = watchers.now();
@@ -85,7 +85,7 @@ final class WatchRequests {
     }
   }
 
-  void refuse(WatchStream stream, CancelReason.Text reason) {
+  void reject(WatchStream stream, CancelReason.Text reason) {
     if (!stream.isClosed()) {
       responses.send(
           stream,
@@ -126,16 +126,16 @@ final class WatchRequests {
 
   private void recheck(WatchStream stream, Accounts accounts) {
     for (Watcher watcher : stream.watchers()) {
-      ApiError refusal = refusal(watcher.owner(), watcher.range(), accounts);
-      if (refusal != null && refusal != ApiError.PERMISSION_DENIED) {
+      ApiError rejection = rejection(watcher.owner(), watcher.range(), accounts);
+      if (rejection != null && rejection != ApiError.PERMISSION_DENIED) {
         // A stream keeps its credentials, so only a new one can go on.
         end(stream, CancelReason.LOGIN_ENDED);
         return;
       }
       boolean suspended = watcher.place() == Place.SUSPENDED;
-      if (refusal != null && !suspended) {
+      if (rejection != null && !suspended) {
         watchers.suspend(watcher);
-      } else if (refusal == null && suspended) {
+      } else if (rejection == null && suspended) {
         watchers.queueRead(watcher);
       }
     }
@@ -169,7 +169,7 @@ final class WatchRequests {
     stream.end(reason);
   }
 
-  private static @Nullable ApiError refusal(Login owner, KeyRange range, Accounts accounts) {
-    return owner.under(accounts).refusal(accounts, access -> access.read(range));
+  private static @Nullable ApiError rejection(Login owner, KeyRange range, Accounts accounts) {
+    return owner.under(accounts).rejection(accounts, access -> access.read(range));
   }
 }

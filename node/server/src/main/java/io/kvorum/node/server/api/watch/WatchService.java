@@ -134,17 +134,17 @@ public final class WatchService implements BindableService {
     private void create(WatchCreateRequest request) {
       KeyRange range = range(request);
       ClientIdentity caller = credentials.caller();
-      ApiError refusal = caller.refusal(views.accounts(), access -> access.read(range));
-      if (refusal != null) {
-        hub.refuse(stream, CancelReason.denied(refusal));
+      ApiError rejection = caller.rejection(views.accounts(), access -> access.read(range));
+      if (rejection != null) {
+        hub.reject(stream, CancelReason.denied(rejection));
         return;
       }
       if (range.isEmpty()) {
-        hub.refuse(stream, CancelReason.EMPTY_RANGE.text());
+        hub.reject(stream, CancelReason.EMPTY_RANGE.text());
         return;
       }
       if (request.getStartRevision() < 0) {
-        hub.refuse(stream, CancelReason.NEGATIVE_REVISION.text());
+        hub.reject(stream, CancelReason.NEGATIVE_REVISION.text());
         return;
       }
       hub.create(

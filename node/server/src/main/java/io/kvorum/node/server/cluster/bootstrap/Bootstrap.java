@@ -139,14 +139,14 @@ public final class Bootstrap {
       throw new StartFailure(
           ExitCode.DAMAGED_LOG,
           "this member's write-ahead log is missing from "
-              + directory.folders().log()
+              + directory.directories().log()
               + ": check --wal-dir; if it is lost, remove the member and add a new one");
     }
     if (!directory.hasState()) {
       throw new StartFailure(
           ExitCode.DAMAGED_STATE,
           "this member's state database is missing from "
-              + directory.folders().state()
+              + directory.directories().state()
               + ": if it is lost, remove the member and add a new one");
     }
   }

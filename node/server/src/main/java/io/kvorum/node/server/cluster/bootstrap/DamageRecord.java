@@ -28,7 +28,7 @@ public final class DamageRecord {
     this.version = version;
   }
 
-  /// Records the failure if it is damage. The disk may refuse that, which must not hide the damage.
+  /// Records the failure if it is damage. The disk may reject that, which must not hide the damage.
   public void maybeWrite(StartFailure failure) {
     if (CODES.contains(failure.exitCode())) {
       try {

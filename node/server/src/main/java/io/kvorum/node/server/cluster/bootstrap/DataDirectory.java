@@ -39,19 +39,19 @@ public final class DataDirectory implements AutoCloseable {
 
   static final String RESTORING = "RESTORING";
 
-  /// A new file system has this folder in its root.
+  /// A new file system has this directory in its root.
   static final String LOST_AND_FOUND = "lost+found";
 
   private static final Set<PosixFilePermission> PRIVATE =
       PosixFilePermissions.fromString("rwx------");
 
   private final Path member;
-  private final MemberConfig.Folders folders;
+  private final MemberConfig.Directories directories;
   private final List<DirectoryLock> locks = new ArrayList<>();
 
-  private DataDirectory(Path member, MemberConfig.Folders folders) {
+  private DataDirectory(Path member, MemberConfig.Directories directories) {
     this.member = member;
-    this.folders = folders;
+    this.directories = directories;
   }
 
   /// Creates missing directories and locks them. Fails if this member cannot use them.
@@ -68,13 +68,13 @@ public final class DataDirectory implements AutoCloseable {
   static DataDirectory open(Path dataDirectory, Path logDirectory, Consumer<DataDirectory> check) {
     Path member = dataDirectory.resolve("member");
     try {
-      refuseForeign(dataDirectory, logDirectory);
+      rejectForeign(dataDirectory, logDirectory);
       createPrivate(dataDirectory);
       createPrivate(member);
       createPrivate(logDirectory);
       maybeMakePrivate(member);
       maybeMakePrivate(logDirectory);
-      var directory = new DataDirectory(member, folders(member, logDirectory));
+      var directory = new DataDirectory(member, directories(member, logDirectory));
       boolean usable = false;
       try {
         directory.lockAndCheck();
@@ -91,13 +91,13 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  static MemberConfig.Folders folders(Path member, Path logDirectory) {
-    return new MemberConfig.Folders(
+  static MemberConfig.Directories directories(Path member, Path logDirectory) {
+    return new MemberConfig.Directories(
         logDirectory, member.resolve("state"), member.resolve("received"));
   }
 
-  public MemberConfig.Folders folders() {
-    return folders;
+  public MemberConfig.Directories directories() {
+    return directories;
   }
 
   /// Returns the identity that owns this data, or empty for a new directory.
@@ -176,11 +176,11 @@ public final class DataDirectory implements AutoCloseable {
 
   /// Whether the log directory contains anything besides its lock.
   boolean hasLog() {
-    return hasFiles(folders.log());
+    return hasFiles(directories.log());
   }
 
   boolean hasState() {
-    return hasFiles(folders.state());
+    return hasFiles(directories.state());
   }
 
   Path path() {
@@ -189,15 +189,15 @@ public final class DataDirectory implements AutoCloseable {
 
   private void lockAndCheck() throws IOException {
     locks.add(DirectoryLock.acquire(member));
-    if (!folders.log().startsWith(member)) {
-      locks.add(DirectoryLock.acquire(folders.log()));
+    if (!directories.log().startsWith(member)) {
+      locks.add(DirectoryLock.acquire(directories.log()));
     }
     if (!Files.exists(member.resolve("FORMAT")) && !Files.exists(member.resolve("IDENTITY"))) {
       AtomicFile.write(member.resolve("FORMAT"), FORMAT + "\n");
     }
     checkFormat(member);
-    createPrivate(folders.state());
-    createPrivate(folders.received());
+    createPrivate(directories.state());
+    createPrivate(directories.received());
   }
 
   private void checkOwner() {
@@ -253,7 +253,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /// Rejects an etcd data directory. The directory names overlap, but the formats are incompatible.
-  static void refuseForeign(Path dataDirectory, Path logDirectory) {
+  static void rejectForeign(Path dataDirectory, Path logDirectory) {
     Path member = dataDirectory.resolve("member");
     for (Path foreign :
         List.of(member.resolve("wal"), member.resolve("snap"), dataDirectory.resolve("proxy"))) {

@@ -12,12 +12,12 @@ import java.util.Optional;
 /// A member's [DataDirectory] as a reader sees it, who writes nothing there.
 public final class ReadOnlyDirectory {
   private final Path member;
-  private final MemberConfig.Folders folders;
+  private final MemberConfig.Directories directories;
   private final DataDirectory.Identity identity;
 
-  private ReadOnlyDirectory(Path member, MemberConfig.Folders folders, StoredIdentity stored) {
+  private ReadOnlyDirectory(Path member, MemberConfig.Directories directories, StoredIdentity stored) {
     this.member = member;
-    this.folders = folders;
+    this.directories = directories;
     identity = new DataDirectory.Identity(stored.clusterId(), stored.memberId());
   }
 
@@ -25,13 +25,13 @@ public final class ReadOnlyDirectory {
   /// or damaged.
   public static Optional<ReadOnlyDirectory> find(Path dataDirectory, Path logDirectory) {
     Path member = dataDirectory.resolve("member");
-    MemberConfig.Folders folders = DataDirectory.folders(member, logDirectory);
-    DataDirectory.refuseForeign(dataDirectory, logDirectory);
+    MemberConfig.Directories directories = DataDirectory.directories(member, logDirectory);
+    DataDirectory.rejectForeign(dataDirectory, logDirectory);
     try {
       // Unlike `Files.exists`, this tells a missing permission from a missing file.
       member.getFileSystem().provider().checkAccess(member.resolve("IDENTITY"));
     } catch (NoSuchFileException _) {
-      requireNoData(member, folders);
+      requireNoData(member, directories);
       return Optional.empty();
     } catch (IOException e) {
       throw DataDirectory.failure("cannot read the data directory " + dataDirectory, e);
@@ -43,20 +43,20 @@ public final class ReadOnlyDirectory {
     }
     return DataDirectory.stored(member.resolve("IDENTITY"))
         .filter(stored -> stored.stage() != StoredIdentity.Stage.FORMING)
-        .map(stored -> new ReadOnlyDirectory(member, folders, stored));
+        .map(stored -> new ReadOnlyDirectory(member, directories, stored));
   }
 
-  private static void requireNoData(Path member, MemberConfig.Folders folders) {
+  private static void requireNoData(Path member, MemberConfig.Directories directories) {
     if (Files.exists(member.resolve(DataDirectory.RESTORING))) {
       throw DataDirectory.unfinishedRestore(member);
     }
-    if (DataDirectory.hasFiles(folders.log()) || DataDirectory.hasFiles(folders.state())) {
+    if (DataDirectory.hasFiles(directories.log()) || DataDirectory.hasFiles(directories.state())) {
       throw DataDirectory.unknownOwner(member);
     }
   }
 
-  public MemberConfig.Folders folders() {
-    return folders;
+  public MemberConfig.Directories directories() {
+    return directories;
   }
 
   public DataDirectory.Identity identity() {

@@ -2,10 +2,10 @@ package io.kvorum.node.server.cluster.bootstrap;
 
 import io.kvorum.node.core.log.LogIdentity;
 import io.kvorum.node.core.log.ReadOnlyLog;
-import io.kvorum.node.server.cluster.raftsnapshot.StateFolder;
+import io.kvorum.node.server.cluster.raftsnapshot.StateDirectory;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.storage.log.DiskLog;
-import io.kvorum.node.storage.log.SegmentFolder;
+import io.kvorum.node.storage.log.SegmentDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,8 +28,8 @@ public final class RestoreTarget implements AutoCloseable {
   public static final class OccupiedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    OccupiedException(Path folder, String why) {
-      super("data-dir \"%s\" not empty or could not be read: %s".formatted(folder, why));
+    OccupiedException(Path dir, String why) {
+      super("data-dir \"%s\" not empty or could not be read: %s".formatted(dir, why));
     }
   }
 
@@ -71,7 +71,7 @@ public final class RestoreTarget implements AutoCloseable {
     }
     boolean hasData =
         DataDirectory.hasFiles(logDirectory)
-            || DataDirectory.hasFiles(DataDirectory.folders(member, logDirectory).state());
+            || DataDirectory.hasFiles(DataDirectory.directories(member, logDirectory).state());
     if (Files.exists(member.resolve("IDENTITY"))
         || (hasData && !Files.exists(member.resolve(DataDirectory.RESTORING)))) {
       throw new OccupiedException(
@@ -101,7 +101,7 @@ public final class RestoreTarget implements AutoCloseable {
       Optional<StoredIdentity> unfinished = DataDirectory.stored(mark);
       if (unfinished.isPresent()) {
         removeUnusedLog(directory, unfinished.get());
-        list(directory.folders().state()).forEach(StateFolder::delete);
+        list(directory.directories().state()).forEach(StateDirectory::delete);
       }
       AtomicFile.write(mark, formed(identity).encode());
     } catch (IOException e) {
@@ -112,23 +112,23 @@ public final class RestoreTarget implements AutoCloseable {
   /// The log is checked, because `--wal-dir` may name another one than in the first attempt.
   private static void removeUnusedLog(DataDirectory directory, StoredIdentity owner)
       throws IOException {
-    Path folder = directory.folders().log();
-    if (!DiskLog.isIn(folder)) {
+    Path dir = directory.directories().log();
+    if (!DiskLog.isIn(dir)) {
       return;
     }
     var identity = new LogIdentity(owner.clusterId(), owner.memberId());
-    try (var log = new ReadOnlyLog(SegmentFolder.forReading(folder), identity, false)) {
+    try (var log = new ReadOnlyLog(SegmentDirectory.forReading(dir), identity, false)) {
       if (log.recovered().hardState().term() > 0 || log.segmentNames().size() > 1) {
         throw new OccupiedException(
-            folder, "a member has run on this log; choose an empty --wal-dir");
+            dir, "a member has run on this log; choose an empty --wal-dir");
       }
-      Files.delete(folder.resolve(log.segmentNames().getFirst()));
+      Files.delete(dir.resolve(log.segmentNames().getFirst()));
     }
-    AtomicFile.syncDirectory(folder);
+    AtomicFile.syncDirectory(dir);
   }
 
-  public MemberConfig.Folders folders() {
-    return directory.folders();
+  public MemberConfig.Directories directories() {
+    return directory.directories();
   }
 
   /// Makes the directory a member's, durably. The log and the state must be durable already.
@@ -136,9 +136,9 @@ public final class RestoreTarget implements AutoCloseable {
     Path member = directory.path();
     try {
       // A killed attempt may have created these without syncing their parents.
-      for (Path folder : List.of(AtomicFile.parent(member), member, folders().log())) {
-        if (Files.isReadable(AtomicFile.parent(folder))) {
-          AtomicFile.syncDirectory(AtomicFile.parent(folder));
+      for (Path dir : List.of(AtomicFile.parent(member), member, directories().log())) {
+        if (Files.isReadable(AtomicFile.parent(dir))) {
+          AtomicFile.syncDirectory(AtomicFile.parent(dir));
         }
       }
       AtomicFile.write(member.resolve(RESTORED), result);
@@ -162,14 +162,14 @@ public final class RestoreTarget implements AutoCloseable {
         identity.clusterId(), identity.memberId(), StoredIdentity.Stage.FORMED);
   }
 
-  private static List<Path> list(Path folder) {
-    if (!Files.exists(folder)) {
+  private static List<Path> list(Path dir) {
+    if (!Files.exists(dir)) {
       return List.of();
     }
-    try (Stream<Path> entries = Files.list(folder)) {
+    try (Stream<Path> entries = Files.list(dir)) {
       return entries.sorted().toList();
     } catch (IOException e) {
-      throw new OccupiedException(folder, e.toString());
+      throw new OccupiedException(dir, e.toString());
     }
   }
 }

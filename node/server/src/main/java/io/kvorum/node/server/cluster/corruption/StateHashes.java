@@ -64,8 +64,8 @@ public final class StateHashes implements AutoCloseable {
             new PendingCall() {
               @Override
               protected void answered(Answer answer) {
-                if (answer instanceof Answer.Refused refused) {
-                  begun.completeExceptionally(new CallFailedException(ApiErrors.of(refused)));
+                if (answer instanceof Answer.Rejected rejected) {
+                  begun.completeExceptionally(new CallFailedException(ApiErrors.of(rejected)));
                 } else {
                   begun.complete(joinOrStart(revision, scope, asker));
                 }

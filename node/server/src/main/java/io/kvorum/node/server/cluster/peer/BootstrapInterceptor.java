@@ -18,7 +18,7 @@ final class BootstrapInterceptor implements ServerInterceptor {
   @Override
   public <Q, S> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
-    String distrust = call.getAttributes().get(PeerCertificates.REFUSAL);
+    String distrust = call.getAttributes().get(PeerCertificates.REJECTION);
     if (distrust != null) {
       call.close(Status.UNAUTHENTICATED.withDescription(distrust), new Metadata());
     } else {

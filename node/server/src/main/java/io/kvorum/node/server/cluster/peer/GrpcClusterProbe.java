@@ -43,9 +43,9 @@ public final class GrpcClusterProbe implements ClusterProbe {
           case Attempt.Answered(Answer answer) -> {
             return answer;
           }
-          case Attempt.Failed(Status why, boolean refused) -> {
+          case Attempt.Failed(Status why, boolean rejected) -> {
             attempts.add(url + ": " + why);
-            nobodyListens &= refused;
+            nobodyListens &= rejected;
             timedOut |= why.getCode() == Status.Code.DEADLINE_EXCEEDED;
           }
         }
@@ -60,7 +60,7 @@ public final class GrpcClusterProbe implements ClusterProbe {
   private sealed interface Attempt {
     record Answered(Answer answer) implements Attempt {}
 
-    record Failed(Status why, boolean refused) implements Attempt {}
+    record Failed(Status why, boolean rejected) implements Attempt {}
   }
 
   private static Attempt askOne(PeerChannels channels, URI url, long nanos) {
@@ -76,7 +76,7 @@ public final class GrpcClusterProbe implements ClusterProbe {
       if (bootstrapping.isPresent()) {
         return new Attempt.Answered(new Answer.Bootstrapping(bootstrapping.getAsLong()));
       }
-      return new Attempt.Failed(failed.getStatus(), refused(failed));
+      return new Attempt.Failed(failed.getStatus(), rejected(failed));
     } finally {
       close(channel);
     }
@@ -92,7 +92,7 @@ public final class GrpcClusterProbe implements ClusterProbe {
   }
 
   /// Whether the connection was refused. Packet loss never causes that error.
-  private static boolean refused(Throwable failure) {
+  private static boolean rejected(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof ConnectException
           && String.valueOf(cause.getMessage()).contains("refused")) {

@@ -11,7 +11,7 @@ import javax.net.ssl.SSLSession;
 final class PeerCertificates extends ServerTransportFilter {
 
   /// The reason for rejecting a connection's calls.
-  static final Attributes.Key<String> REFUSAL = Attributes.Key.create("certificate-refusal");
+  static final Attributes.Key<String> REJECTION = Attributes.Key.create("certificate-rejection");
 
   private final ServerTls tls;
   private final boolean plain;
@@ -28,10 +28,10 @@ final class PeerCertificates extends ServerTransportFilter {
     if (session == null && plain) {
       return attributes;
     }
-    String refusal =
+    String rejection =
         session == null
             ? "no TLS"
-            : tls.refusal(session, attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
-    return refusal == null ? attributes : attributes.toBuilder().set(REFUSAL, refusal).build();
+            : tls.rejection(session, attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+    return rejection == null ? attributes : attributes.toBuilder().set(REJECTION, rejection).build();
   }
 }

@@ -13,7 +13,7 @@ import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
 import io.kvorum.node.core.raft.Message;
 import io.kvorum.node.core.raft.Snapshot;
-import io.kvorum.node.core.replica.MembershipRefusal;
+import io.kvorum.node.core.replica.MembershipRejection;
 import io.kvorum.node.core.replica.PeerMessage;
 import io.kvorum.node.proto.peer.Append;
 import io.kvorum.node.proto.peer.AppendAccepted;
@@ -66,7 +66,7 @@ final class PeerCodec {
       case PeerMessage.NotProposed(long sequence, List<Long> ids) ->
           envelope.setNotProposed(
               NotProposed.newBuilder().setSequence(sequence).addAllRequestIds(ids));
-      case PeerMessage.ChangeRejected(long requestId, MembershipRefusal reason) ->
+      case PeerMessage.ChangeRejected(long requestId, MembershipRejection reason) ->
           envelope.setChangeRejected(
               ChangeRejected.newBuilder().setRequestId(requestId).setReason(reason.name()));
       case PeerMessage.SnapshotFailed _ ->
@@ -151,7 +151,7 @@ final class PeerCodec {
     Delays delays = report.delays();
     Report.Echo echo = report.echo();
     return HealthReport.newBuilder()
-        .setSick(report.sick())
+        .setDegraded(report.degraded())
         .setSuspectsLink(report.alert())
         .setHealthyVoters(report.healthyVoters())
         .setPartitionDuration(delays.cutOff())
@@ -172,7 +172,7 @@ final class PeerCodec {
 
   static Report readReport(HealthReport report) {
     return new Report(
-        report.getSick(),
+        report.getDegraded(),
         report.getSuspectsLink(),
         report.getHealthyVoters(),
         new Delays(
@@ -232,7 +232,7 @@ final class PeerCodec {
       case CHANGE_REJECTED ->
           new PeerMessage.ChangeRejected(
               envelope.getChangeRejected().getRequestId(),
-              MembershipRefusal.valueOf(envelope.getChangeRejected().getReason()));
+              MembershipRejection.valueOf(envelope.getChangeRejected().getReason()));
       case SNAPSHOT_FAILED -> new PeerMessage.SnapshotFailed();
       case PRE_VOTE_REQUEST,
           PRE_VOTE_REPLY,

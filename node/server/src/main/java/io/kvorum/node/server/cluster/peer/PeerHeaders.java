@@ -16,7 +16,7 @@ final class PeerHeaders {
   private static final Metadata.Key<String> FROM = key("kvorum-from");
   private static final Metadata.Key<String> TO = key("kvorum-to");
   private static final Metadata.Key<String> URLS = key("kvorum-urls");
-  private static final Metadata.Key<String> REFUSAL = key("kvorum-rejection");
+  private static final Metadata.Key<String> REJECTION = key("kvorum-rejection");
   private static final Metadata.Key<String> BOOTSTRAPPING = key("kvorum-bootstrapping");
 
   private PeerHeaders() {}
@@ -32,8 +32,8 @@ final class PeerHeaders {
     }
   }
 
-  /// Why a member refuses another one's call.
-  enum Refusal {
+  /// Why a member rejects another one's call.
+  enum Rejection {
     PROTOCOL,
     CLUSTER,
     RECEIVER,
@@ -76,9 +76,9 @@ final class PeerHeaders {
     }
   }
 
-  static Metadata refusal(Refusal refusal) {
+  static Metadata rejection(Rejection rejection) {
     var trailers = new Metadata();
-    trailers.put(REFUSAL, refusal.text());
+    trailers.put(REJECTION, rejection.text());
     return trailers;
   }
 
@@ -100,13 +100,13 @@ final class PeerHeaders {
     }
   }
 
-  /// Returns the peer's reason for the refusal, if the trailers have one.
-  static @Nullable Refusal readRefusal(@Nullable Metadata trailers) {
-    String text = trailers == null ? null : trailers.get(REFUSAL);
+  /// Returns the peer's reason for the rejection, if the trailers have one.
+  static @Nullable Rejection readRejection(@Nullable Metadata trailers) {
+    String text = trailers == null ? null : trailers.get(REJECTION);
     if (text != null) {
-      for (Refusal refusal : Refusal.values()) {
-        if (refusal.text().equals(text)) {
-          return refusal;
+      for (Rejection rejection : Rejection.values()) {
+        if (rejection.text().equals(text)) {
+          return rejection;
         }
       }
     }

@@ -11,7 +11,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.proto.peer.PeerGrpc;
-import io.kvorum.node.server.cluster.peer.PeerHeaders.Refusal;
+import io.kvorum.node.server.cluster.peer.PeerHeaders.Rejection;
 import io.kvorum.node.server.cluster.peer.PeerHeaders.Sender;
 import io.kvorum.node.transport.logging.RateLimitedLog;
 import java.util.function.Predicate;
@@ -30,7 +30,7 @@ final class PeerInterceptor implements ServerInterceptor {
   private final MemberId self;
   private final Predicate<MemberId> removed;
   private final Predicate<MemberId> known;
-  private final RateLimitedLog refusals =
+  private final RateLimitedLog rejections =
       new RateLimitedLog(LoggerFactory.getLogger(PeerInterceptor.class));
   private final RateLimitedLog unreadable =
       new RateLimitedLog(LoggerFactory.getLogger(PeerInterceptor.class));
@@ -48,9 +48,9 @@ final class PeerInterceptor implements ServerInterceptor {
   @Override
   public <Q, S> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
-    String distrust = call.getAttributes().get(PeerCertificates.REFUSAL);
+    String distrust = call.getAttributes().get(PeerCertificates.REJECTION);
     if (distrust != null) {
-      return refused(call, Status.UNAUTHENTICATED.withDescription(distrust), new Metadata());
+      return rejected(call, Status.UNAUTHENTICATED.withDescription(distrust), new Metadata());
     }
     Sender sender = PeerHeaders.read(headers);
     if (sender == null) {
@@ -60,27 +60,27 @@ final class PeerInterceptor implements ServerInterceptor {
               .equals(PeerGrpc.getDescribeMethod().getFullMethodName());
       return open
           ? next.startCall(call, headers)
-          : refused(
+          : rejected(
               call,
               Status.UNAUTHENTICATED.withDescription("the sender is not a member"),
               new Metadata());
     }
-    Refusal refusal = refusal(sender);
-    if (refusal != null) {
-      String reason = reason(refusal, sender);
+    Rejection rejection = rejection(sender);
+    if (rejection != null) {
+      String reason = reason(rejection, sender);
       // Start scripts take these words of etcd to mean that this member was replaced. So only the
       // receiver logs them, and the sender is not told them.
-      String words = refusal == Refusal.RECEIVER ? "ignored streaming request; ID mismatch: " : "";
-      refusals.warn(words + "rejected a peer request from " + caller(sender, call) + ": " + reason);
-      return refused(
-          call, Status.FAILED_PRECONDITION.withDescription(reason), PeerHeaders.refusal(refusal));
+      String words = rejection == Rejection.RECEIVER ? "ignored streaming request; ID mismatch: " : "";
+      rejections.warn(words + "rejected a peer request from " + caller(sender, call) + ": " + reason);
+      return rejected(
+          call, Status.FAILED_PRECONDITION.withDescription(reason), PeerHeaders.rejection(rejection));
     }
     if (!known.test(sender.from())) {
-      refusals.warn(
+      rejections.warn(
           "rejected a peer request from "
               + caller(sender, call)
               + ": the cluster has no such member");
-      return refused(call, UNKNOWN_SENDER, new Metadata());
+      return rejected(call, UNKNOWN_SENDER, new Metadata());
     }
     return Contexts.interceptCall(
         Context.current().withValue(SENDER, sender), new Named<>(call, sender), headers, next);
@@ -111,21 +111,21 @@ final class PeerInterceptor implements ServerInterceptor {
     }
   }
 
-  private @Nullable Refusal refusal(Sender sender) {
+  private @Nullable Rejection rejection(Sender sender) {
     if (sender.protocol() != PeerHeaders.PROTOCOL) {
-      return Refusal.PROTOCOL;
+      return Rejection.PROTOCOL;
     }
     if (sender.clusterId() != clusterId) {
-      return Refusal.CLUSTER;
+      return Rejection.CLUSTER;
     }
     if (!sender.to().equals(self)) {
-      return Refusal.RECEIVER;
+      return Rejection.RECEIVER;
     }
-    return removed.test(sender.from()) ? Refusal.REMOVED : null;
+    return removed.test(sender.from()) ? Rejection.REMOVED : null;
   }
 
-  private String reason(Refusal refusal, Sender sender) {
-    return switch (refusal) {
+  private String reason(Rejection rejection, Sender sender) {
+    return switch (rejection) {
       case PROTOCOL ->
           "the sender uses peer protocol %d, but the receiver uses %d"
               .formatted(sender.protocol(), PeerHeaders.PROTOCOL);
@@ -139,7 +139,7 @@ final class PeerInterceptor implements ServerInterceptor {
     };
   }
 
-  private static <Q, S> ServerCall.Listener<Q> refused(
+  private static <Q, S> ServerCall.Listener<Q> rejected(
       ServerCall<Q, S> call, Status status, Metadata trailers) {
     call.close(status, trailers);
     return new ServerCall.Listener<>() {};

@@ -8,7 +8,7 @@ import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Message;
 import io.kvorum.node.core.replica.PeerMessage;
 import io.kvorum.node.proto.peer.MessageBatch;
-import io.kvorum.node.server.cluster.peer.PeerHeaders.Refusal;
+import io.kvorum.node.server.cluster.peer.PeerHeaders.Rejection;
 import io.kvorum.node.transport.logging.RateLimitedLog;
 import io.netty.channel.EventLoop;
 import java.net.URI;
@@ -28,7 +28,7 @@ final class PeerLink {
   /// something every second.
   private static final long SILENCE_NANOS = 5_000_000_000L;
 
-  private final RateLimitedLog refusals = new RateLimitedLog(LOG);
+  private final RateLimitedLog rejections = new RateLimitedLog(LOG);
   private final RateLimitedLog failures = new RateLimitedLog(LOG);
   private final MemberId peer;
   private final Owner owner;
@@ -213,13 +213,13 @@ final class PeerLink {
     }
 
     @Override
-    public void broke(boolean wasOpen, Status status, @Nullable Refusal refusal) {
-      if (refusal == Refusal.REMOVED) {
+    public void broke(boolean wasOpen, Status status, @Nullable Rejection rejection) {
+      if (rejection == Rejection.REMOVED) {
         owner.removalReportedBy(peer);
-      } else if (refusal != null && logsFailures) {
-        refusals
+      } else if (rejection != null && logsFailures) {
+        rejections
             .atWarn()
-            .addKeyValue("error", refusal == Refusal.CLUSTER ? "cluster ID mismatch" : "refused")
+            .addKeyValue("error", rejection == Rejection.CLUSTER ? "cluster ID mismatch" : "rejected")
             .log(
                 "member "
                     + peer

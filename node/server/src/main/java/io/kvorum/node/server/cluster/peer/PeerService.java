@@ -114,7 +114,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
         end(
             member,
             Status.FAILED_PRECONDITION.withDescription("the sender was removed from the cluster"),
-            PeerHeaders.refusal(PeerHeaders.Refusal.REMOVED));
+            PeerHeaders.rejection(PeerHeaders.Rejection.REMOVED));
       }
     }
   }
@@ -130,14 +130,14 @@ final class PeerService extends PeerGrpc.PeerImplBase {
 
   private void end(MemberId member, Status status, Metadata trailers) {
     for (Inbound stream : List.copyOf(inbound.getOrDefault(member, Set.of()))) {
-      stream.refuse(status, trailers);
+      stream.reject(status, trailers);
     }
   }
 
   private final class Inbound implements StreamObserver<MessageBatch> {
     private final Sender sender;
     private final ServerCallStreamObserver<Handshake> call;
-    private boolean refused;
+    private boolean rejected;
 
     Inbound(Sender sender, ServerCallStreamObserver<Handshake> call) {
       this.sender = sender;
@@ -148,10 +148,10 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     @Override
     public void onNext(MessageBatch batch) {
       transport.recordReceived(sender.from(), batch.getSerializedSize());
-      if (!refused && batch.hasHealth()) {
+      if (!rejected && batch.hasHealth()) {
         raftStage.reported(sender.from(), PeerCodec.readReport(batch.getHealth()));
       }
-      if (refused || batch.getEnvelopesCount() == 0) {
+      if (rejected || batch.getEnvelopesCount() == 0) {
         return;
       }
       var messages = new ArrayList<PeerMessage>(batch.getEnvelopesCount());
@@ -160,7 +160,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
           messages.add(PeerCodec.read(envelope));
         }
       } catch (IllegalArgumentException unreadable) {
-        refuse(Status.INVALID_ARGUMENT.withDescription(unreadable.getMessage()), new Metadata());
+        reject(Status.INVALID_ARGUMENT.withDescription(unreadable.getMessage()), new Metadata());
         return;
       }
       messages.forEach(message -> transport.received(sender.from(), message));
@@ -169,8 +169,8 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     }
 
     /// Ends the stream. Messages that are already in flight may still arrive.
-    private void refuse(Status status, Metadata trailers) {
-      refused = true;
+    private void reject(Status status, Metadata trailers) {
+      rejected = true;
       ended();
       call.onError(status.asRuntimeException(trailers));
     }
@@ -192,7 +192,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     @Override
     public void onCompleted() {
       ended();
-      if (!refused) {
+      if (!rejected) {
         call.onCompleted();
       }
     }
@@ -245,9 +245,9 @@ final class PeerService extends PeerGrpc.PeerImplBase {
               protected void answered(Answer answer) {
                 switch (answer) {
                   case Answer.MembersChanged(Cluster cluster) -> promoted.complete(cluster);
-                  case Answer.Refused refused ->
+                  case Answer.Rejected rejected ->
                       promoted.completeExceptionally(
-                          new CallFailedException(ApiErrors.of(refused)));
+                          new CallFailedException(ApiErrors.of(rejected)));
                   case Answer.Applied _, Answer.ReadReady _, Answer.LeadershipMoved _ ->
                       promoted.completeExceptionally(new CallFailedException(ApiError.TIMED_OUT));
                 }

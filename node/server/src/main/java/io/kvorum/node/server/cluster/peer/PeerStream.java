@@ -71,8 +71,8 @@ final class PeerStream {
 
     /// The stream ended, or could not be opened.
     ///
-    /// @param refusal why the other side refused, if it did
-    void broke(boolean wasOpen, Status status, PeerHeaders.@Nullable Refusal refusal);
+    /// @param rejection why the other side rejected, if it did
+    void broke(boolean wasOpen, Status status, PeerHeaders.@Nullable Rejection rejection);
 
     /// Messages were dropped. If the stream is open, its queue overflowed.
     void dropped(int envelopes, boolean open);
@@ -231,7 +231,7 @@ final class PeerStream {
       return;
     }
     boolean wasOpen = ended.accepted;
-    owner.broke(wasOpen, status, PeerHeaders.readRefusal(trailers));
+    owner.broke(wasOpen, status, PeerHeaders.readRejection(trailers));
     pauseMillis = wasOpen ? FIRST_PAUSE_MILLIS : Math.min(2 * pauseMillis, LAST_PAUSE_MILLIS);
     // A failed channel rejects the next call without trying. A new one resolves the name again.
     if (!wasOpen && (urls.size() > 1 || status.getCode() == Status.Code.UNAVAILABLE)) {

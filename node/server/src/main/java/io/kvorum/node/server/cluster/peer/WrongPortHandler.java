@@ -36,7 +36,7 @@ final class WrongPortHandler extends HandlerRegistry {
   @Override
   public @Nullable ServerMethodDefinition<?, ?> lookupMethod(
       String method, @Nullable String authority) {
-    if (!Methods.isRefusedOnPeerPort(method)) {
+    if (!Methods.isRejectedOnPeerPort(method)) {
       return null;
     }
     MethodDescriptor<Object, Object> descriptor =

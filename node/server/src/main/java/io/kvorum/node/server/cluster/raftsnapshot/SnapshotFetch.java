@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Fetches the leader's state file by file into a separate folder, where it stays until Raft
+/// Fetches the leader's state file by file into a separate directory, where it stays until Raft
 /// installs it. The next fetch continues an interrupted one, see [SnapshotFiles].
 public final class SnapshotFetch {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotFetch.class);
@@ -57,7 +57,7 @@ public final class SnapshotFetch {
   private static final long OPEN_SECONDS = 60;
 
   private final StateHolder holder;
-  private final Path folder;
+  private final Path directory;
   private final DiskReserve reserve;
   private final PeerNetwork network;
   private final RaftStage raftStage;
@@ -73,20 +73,20 @@ public final class SnapshotFetch {
 
   public SnapshotFetch(
       StateHolder holder,
-      Path folder,
+      Path directory,
       DiskReserve reserve,
       PeerNetwork network,
       RaftStage raftStage,
       MemberCounters counters,
       Consumer<Throwable> onFailure) {
     this.holder = holder;
-    this.folder = folder;
+    this.directory = directory;
     this.reserve = reserve;
     this.network = network;
     this.raftStage = raftStage;
     this.counters = counters;
     this.onFailure = onFailure;
-    DiskSpace disk = DiskSpace.of(folder);
+    DiskSpace disk = DiskSpace.of(directory);
     boolean hasRoom = disk.freeBytes() > FREE_MARGINS * disk.marginBytes();
     clear(name -> hasRoom && name.startsWith(UNFINISHED));
     discardLater();
@@ -126,14 +126,14 @@ public final class SnapshotFetch {
   }
 
   private void delete(Predicate<Path> which) {
-    try (var entries = Files.list(folder)) {
+    try (var entries = Files.list(directory)) {
       entries
           .filter(path -> path.getFileName().toString().startsWith(PREFIX))
           .filter(which)
           .toList()
-          .forEach(StateFolder::delete);
+          .forEach(StateDirectory::delete);
     } catch (IOException failure) {
-      throw new UncheckedIOException("cannot list " + folder, failure);
+      throw new UncheckedIOException("cannot list " + directory, failure);
     }
   }
 
@@ -203,26 +203,26 @@ public final class SnapshotFetch {
     String name = UNFINISHED + Long.toHexString(manifest.getOrigin());
     // A leader that names no origin cannot be told from another.
     clear(other -> other.equals(name) && manifest.getOrigin() != 0);
-    var files = new SnapshotFiles(folder.resolve(name), manifest, leader::readFile);
+    var files = new SnapshotFiles(directory.resolve(name), manifest, leader::readFile);
     List<SnapshotFile> missing = files.prepare();
     LOG.info(
         "the snapshot has {} files, of which {} are missing",
         manifest.getFilesCount(),
         missing.size());
     long bytes = missing.stream().mapToLong(SnapshotFile::getSize).sum();
-    long room = DiskSpace.of(folder).freeBytes() + reserve.bytes();
+    long room = DiskSpace.of(directory).freeBytes() + reserve.bytes();
     if (bytes > room) {
       closeSession(leader, manifest.getSnapshotId());
       throw new IOException(
           "the snapshot needs %d bytes, but the disk of %s has room for %d; enlarge the volume, or replace the member"
-              .formatted(bytes, folder, room));
+              .formatted(bytes, directory, room));
     }
-    Path target = folder.resolve(PREFIX + Long.toHexString(manifest.getSnapshotId()));
+    Path target = directory.resolve(PREFIX + Long.toHexString(manifest.getSnapshotId()));
     reserve.makeRoomFor(bytes);
     files.fetch(missing);
     // RocksDB adds tables of its own to what it opens. No crash may leave them to be reused.
-    Files.move(files.folder(), target, StandardCopyOption.ATOMIC_MOVE);
-    StateFolder.sync(folder);
+    Files.move(files.directory(), target, StandardCopyOption.ATOMIC_MOVE);
+    StateDirectory.sync(directory);
     closeSession(leader, manifest.getSnapshotId());
     return checked(offer, target);
   }
@@ -261,7 +261,7 @@ public final class SnapshotFetch {
     return snapshot;
   }
 
-  /// The folder of a fetched snapshot, for its installation.
+  /// The directory of a fetched snapshot, for its installation.
   public synchronized Path takeFetched(Snapshot snapshot) {
     Path path = fetched.remove(snapshot);
     if (path == null) {

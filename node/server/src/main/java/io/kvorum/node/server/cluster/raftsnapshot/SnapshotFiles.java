@@ -30,9 +30,9 @@ import java.util.stream.Stream;
 /// A file gets its name only when it is complete, verified and synced. So after any crash, a table
 /// with the right name has the right content.
 ///
-/// @param folder holds only files of the manifest's origin, and RocksDB has never opened it
+/// @param directory holds only files of the manifest's origin, and RocksDB has never opened it
 record SnapshotFiles(
-    Path folder, SnapshotManifest manifest, Function<ReadFileRequest, Iterator<FileChunk>> leader) {
+    Path directory, SnapshotManifest manifest, Function<ReadFileRequest, Iterator<FileChunk>> leader) {
   /// While one file is verified or synced, the others keep the network and both disks busy.
   private static final int FILES_AT_ONCE = 3;
 
@@ -49,7 +49,7 @@ record SnapshotFiles(
   List<SnapshotFile> prepare() throws IOException {
     var missing = new LinkedHashMap<Path, SnapshotFile>();
     manifest.getFilesList().forEach(file -> missing.put(path(file), file));
-    try (Stream<Path> present = Files.list(Files.createDirectories(folder))) {
+    try (Stream<Path> present = Files.list(Files.createDirectories(directory))) {
       for (Path path : present.toList()) {
         SnapshotFile wanted = missing.get(path);
         if (wanted != null && RocksStore.isTable(path) && Files.size(path) == wanted.getSize()) {
@@ -63,7 +63,7 @@ record SnapshotFiles(
   }
 
   private Path path(SnapshotFile file) {
-    return folder.resolve(Path.of(file.getName()).getFileName());
+    return directory.resolve(Path.of(file.getName()).getFileName());
   }
 
   /// Fetches files durably. Nothing writes to the directory once this has returned or failed.
@@ -83,7 +83,7 @@ record SnapshotFiles(
         threads.shutdownNow();
       }
     }
-    StateFolder.sync(folder);
+    StateDirectory.sync(directory);
   }
 
   private void fetch(SnapshotFile file) {

@@ -60,7 +60,7 @@ public final class SnapshotSender implements SnapshotCalls {
   private static final long STALL_MILLIS = 30_000;
 
   private final StateHolder holder;
-  private final Path folder;
+  private final Path directory;
   private final RaftStage raftStage;
   private final TransferThrottle pace;
   private final MemberCounters counters;
@@ -98,25 +98,25 @@ public final class SnapshotSender implements SnapshotCalls {
     }
   }
 
-  /// @param folder a folder on the state's file system, for checkpoints
+  /// @param directory a directory on the state's file system, for checkpoints
   public SnapshotSender(
       StateHolder holder,
-      Path folder,
+      Path directory,
       RaftStage raftStage,
       TransferThrottle pace,
       MemberCounters counters) {
     this.raftStage = raftStage;
     this.pace = pace;
     this.holder = holder;
-    this.folder = folder;
+    this.directory = directory;
     this.counters = counters;
-    try (Stream<Path> leftovers = Files.list(folder)) {
+    try (Stream<Path> leftovers = Files.list(directory)) {
       leftovers
           .filter(path -> path.getFileName().toString().startsWith(PREFIX))
           .toList()
-          .forEach(StateFolder::delete);
+          .forEach(StateDirectory::delete);
     } catch (IOException failure) {
-      throw new UncheckedIOException("cannot list " + folder, failure);
+      throw new UncheckedIOException("cannot list " + directory, failure);
     }
   }
 
@@ -157,7 +157,7 @@ public final class SnapshotSender implements SnapshotCalls {
           .asRuntimeException();
     }
     long id = ThreadLocalRandom.current().nextLong();
-    Path checkpoint = folder.resolve(PREFIX + Long.toHexString(id));
+    Path checkpoint = directory.resolve(PREFIX + Long.toHexString(id));
     raftStage.post(replica -> replica.snapshotOpened(reader, atLeast));
     state.store().checkpoint(checkpoint);
     counters.peer(reader.value()).snapshotsSent.increment();
@@ -275,7 +275,7 @@ public final class SnapshotSender implements SnapshotCalls {
   private void end(long id) {
     Session session = sessions.remove(id);
     if (session != null) {
-      StateFolder.delete(session.checkpoint);
+      StateDirectory.delete(session.checkpoint);
     }
   }
 

@@ -31,7 +31,7 @@ public final class StateHolder {
 
   private static final ApplyBounds BOUNDS = ApplyBounds.within(Runtime.getRuntime().maxMemory());
 
-  private final StateFolder folder;
+  private final StateDirectory directory;
   private final StoreSettings settings;
   private final Consumer<StoreFailure> onFailure;
   private final List<Opened> replaced = new ArrayList<>();
@@ -42,11 +42,11 @@ public final class StateHolder {
   /// @param id differs each time, because RocksDB may reuse the names of files after a crash
   public record Opened(long id, Path path, RocksStore store, KvStateMachine kv) {}
 
-  public StateHolder(Path folder, StoreSettings settings, Consumer<StoreFailure> onFailure) {
-    this.folder = new StateFolder(folder);
+  public StateHolder(Path directory, StoreSettings settings, Consumer<StoreFailure> onFailure) {
+    this.directory = new StateDirectory(directory);
     this.settings = settings.withMaxOpenFiles(OpenFiles.ofProcess().share());
     this.onFailure = onFailure;
-    this.current = open(this.folder.newest(), onFailure);
+    this.current = open(this.directory.newest(), onFailure);
   }
 
   private Opened open(Path path, Consumer<StoreFailure> listener) {
@@ -99,7 +99,7 @@ public final class StateHolder {
   /// The log must be reset; see [#logFollows].
   public synchronized Opened replaceBy(Path received, LogPosition position) {
     replaced.add(current);
-    current = open(folder.install(received, position), onFailure);
+    current = open(directory.install(received, position), onFailure);
     return current;
   }
 
@@ -125,14 +125,14 @@ public final class StateHolder {
 
   /// Returns the position of the installed snapshot, if the log may not have been reset to it yet.
   public Optional<LogPosition> installedAt() {
-    return StateFolder.installedAt(current.path());
+    return StateDirectory.installedAt(current.path());
   }
 
   /// Records that the log durably starts after a snapshot. From now on it must not end before the
   /// state. If a later snapshot was installed meanwhile, its marker stays.
   public synchronized void logFollows(LogPosition position) {
     if (installedAt().equals(Optional.of(position))) {
-      StateFolder.unmark(current.path());
+      StateDirectory.unmark(current.path());
     }
   }
 
@@ -147,7 +147,7 @@ public final class StateHolder {
 
   private static void retire(Opened old) {
     if (old.store().maybeClose(RETIRE_TIMEOUT_MILLIS)) {
-      StateFolder.delete(old.path());
+      StateDirectory.delete(old.path());
     } else {
       LOG.warn("cannot delete the replaced state in {}; the next start will retry", old.path());
     }

@@ -49,7 +49,7 @@ public final class JsonGateway {
     return Routes.isUnder(path);
   }
 
-  /// Returns the handler for a request, or null if no method matches. [#refusal] gives the error.
+  /// Returns the handler for a request, or null if no method matches. [#rejection] gives the error.
   public HttpHandler.@Nullable HandlerFactory handlerFactory(HttpCall call) {
     String name = Routes.method(call.path());
     ServerMethodDefinition<?, ?> method = name == null ? null : methods.get(name);
@@ -78,7 +78,7 @@ public final class JsonGateway {
   }
 
   /// The response to a request that matches no method.
-  public HttpAnswer refusal(HttpCall call) {
+  public HttpAnswer rejection(HttpCall call) {
     String name = Routes.method(call.path());
     if (name == null) {
       return HttpErrors.answer(Status.NOT_FOUND.withDescription("Not Found"));

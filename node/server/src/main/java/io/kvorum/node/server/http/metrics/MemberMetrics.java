@@ -245,7 +245,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
   private void registerHealth() {
     total(
         "kvorum_health_escalations_total",
-        "Steps that this member took because it was sick.",
+        "Steps that this member took because it was degraded.",
         c -> c.healthSteps);
     GaugeWithCallback.builder()
         .name("kvorum_member_degraded")
@@ -373,7 +373,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
                   .map(LocalStatus::counters)
                   .ifPresent(c -> {
                     histogram.dataPoint(point(c.rangesAnswered, "true"));
-                    histogram.dataPoint(point(c.rangesRefused, "false"));
+                    histogram.dataPoint(point(c.rangesRejected, "false"));
                   });
               return histogram.build();
             });

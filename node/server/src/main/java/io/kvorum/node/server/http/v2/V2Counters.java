@@ -13,7 +13,7 @@ final class V2Counters {
   final LongAdder watchers = new LongAdder();
 
   private final Map<V2Event.Action, LongAdder> done = adders();
-  private final Map<V2Event.Action, LongAdder> refused = adders();
+  private final Map<V2Event.Action, LongAdder> rejected = adders();
 
   private static Map<V2Event.Action, LongAdder> adders() {
     var adders = new EnumMap<V2Event.Action, LongAdder>(V2Event.Action.class);
@@ -27,8 +27,8 @@ final class V2Counters {
     of(done, action).increment();
   }
 
-  void refused(V2Event.Action action) {
-    of(refused, action).increment();
+  void rejected(V2Event.Action action) {
+    of(rejected, action).increment();
   }
 
   private static LongAdder of(Map<V2Event.Action, LongAdder> adders, V2Event.Action action) {
@@ -55,6 +55,6 @@ final class V2Counters {
 
   private void pair(StringBuilder text, String name, V2Event.Action action) {
     text.append("\"%sSuccess\":%d,".formatted(name, of(done, action).sum()));
-    text.append("\"%sFail\":%d,".formatted(name, of(refused, action).sum()));
+    text.append("\"%sFail\":%d,".formatted(name, of(rejected, action).sum()));
   }
 }

@@ -2,7 +2,7 @@ package io.kvorum.node.server.http.v2;
 
 import io.kvorum.node.core.json.JsonText;
 import io.kvorum.node.core.kv.model.Outcome;
-import io.kvorum.node.core.kv.model.V2Refusal;
+import io.kvorum.node.core.kv.model.V2Rejection;
 import io.kvorum.node.transport.http.HttpAnswer;
 import java.util.List;
 import java.util.Map;
@@ -20,13 +20,13 @@ record V2Error(int code, String message, String cause, long index) {
   static final V2Error UNAUTHORIZED =
       new V2Error(110, "The request requires user authentication", NO_USERS, 0);
 
-  static V2Error of(Outcome.V2Refused refused) {
-    V2Refusal reason = refused.reason();
-    return new V2Error(reason.code(), reason.message(), refused.cause(), refused.index());
+  static V2Error of(Outcome.V2Rejected rejected) {
+    V2Rejection reason = rejected.reason();
+    return new V2Error(reason.code(), reason.message(), rejected.cause(), rejected.index());
   }
 
   static V2Error historyCleared(long oldest, long requested, long index) {
-    V2Refusal reason = V2Refusal.HISTORY_CLEARED;
+    V2Rejection reason = V2Rejection.HISTORY_CLEARED;
     String cause =
         "the requested history has been cleared [%d/%s]"
             .formatted(oldest, Long.toUnsignedString(requested));

@@ -83,13 +83,13 @@ final class V2KeysHandler extends BufferedBody {
 
   @Override
   protected void tooLong() {
-    refuse(V2Error.invalidForm("http: request body too large"));
+    reject(V2Error.invalidForm("http: request body too large"));
   }
 
   @Override
   protected void whole(byte[] body) {
     if (parts.backend().accounts().enabled()) {
-      refuse(V2Error.UNAUTHORIZED);
+      reject(V2Error.UNAUTHORIZED);
       return;
     }
     try {
@@ -107,9 +107,9 @@ final class V2KeysHandler extends BufferedBody {
       }
       perform(request);
     } catch (Form.MalformedFormException e) {
-      refuse(V2Error.invalidForm(String.valueOf(e.getMessage())));
+      reject(V2Error.invalidForm(String.valueOf(e.getMessage())));
     } catch (KeysRequest.BadRequestException e) {
-      refuse(e.error());
+      reject(e.error());
     }
   }
 
@@ -182,14 +182,14 @@ final class V2KeysHandler extends BufferedBody {
             done.index());
       }
       case Answer.Applied(Outcome.V2AnswerOmitted _) -> internal(ApiError.ANSWER_LEFT_OUT);
-      case Answer.Applied(Outcome.V2Refused refused) -> refuse(V2Error.of(refused));
+      case Answer.Applied(Outcome.V2Rejected rejected) -> reject(V2Error.of(rejected));
       case Answer.Applied(Outcome.Failure failure) -> internal(ApiErrors.of(failure));
-      case Answer.Refused refused -> internal(ApiErrors.of(refused));
+      case Answer.Rejected rejected -> internal(ApiErrors.of(rejected));
       case Answer.Applied _,
           Answer.ReadReady _,
           Answer.MembersChanged _,
           Answer.LeadershipMoved _ ->
-          refuse(V2Error.internal("received response with no Event/Watcher!"));
+          reject(V2Error.internal("received response with no Event/Watcher!"));
     }
   }
 
@@ -209,8 +209,8 @@ final class V2KeysHandler extends BufferedBody {
 
     @Override
     protected void answered(Answer answer) {
-      if (answer instanceof Answer.Refused refused) {
-        internal(ApiErrors.of(refused));
+      if (answer instanceof Answer.Rejected rejected) {
+        internal(ApiErrors.of(rejected));
       } else {
         get(get);
       }
@@ -254,14 +254,14 @@ final class V2KeysHandler extends BufferedBody {
         parts.counts().done(V2Event.Action.GET);
         answer(200, text, done.index());
       }
-      case Outcome.V2Refused refused -> {
-        parts.counts().refused(V2Event.Action.GET);
-        refuse(V2Error.of(refused));
+      case Outcome.V2Rejected rejected -> {
+        parts.counts().rejected(V2Event.Action.GET);
+        reject(V2Error.of(rejected));
       }
       case Outcome.AnswerTooLarge _ when memory.isTooLarge() -> internal(ApiError.ANSWER_TOO_LARGE);
       case Outcome.AnswerTooLarge _ ->
           memory.awaitMore(() -> get(get), () -> internal(ApiError.TOO_MANY_REQUESTS));
-      case Outcome other -> refuse(V2Error.internal(String.valueOf(other)));
+      case Outcome other -> reject(V2Error.internal(String.valueOf(other)));
     }
   }
 
@@ -281,7 +281,7 @@ final class V2KeysHandler extends BufferedBody {
         if (begun) {
           finish();
         } else {
-          refuse(error);
+          reject(error);
         }
       }
       case V2Watches.Begun.Waiting(long index) -> beginReply(index);
@@ -409,10 +409,10 @@ final class V2KeysHandler extends BufferedBody {
   }
 
   private void internal(ApiError error) {
-    refuse(V2Error.internal(error.text()));
+    reject(V2Error.internal(error.text()));
   }
 
-  private void refuse(V2Error error) {
+  private void reject(V2Error error) {
     respond(error.answer().with(List.of(cluster())));
   }
 

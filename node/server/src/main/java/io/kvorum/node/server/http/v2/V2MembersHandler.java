@@ -191,13 +191,13 @@ final class V2MembersHandler extends BufferedBody {
     @Override
     public void onError(Throwable failure) {
       String text = Status.fromThrowable(failure).getDescription();
-      respond(refusal(text == null ? "" : text));
+      respond(rejection(text == null ? "" : text));
     }
 
     @Override
     public void onCompleted() {}
 
-    private HttpAnswer refusal(String text) {
+    private HttpAnswer rejection(String text) {
       if (text.equals(ApiError.MEMBER_NOT_FOUND.text())) {
         return unknown();
       }

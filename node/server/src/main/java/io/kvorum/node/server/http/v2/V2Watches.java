@@ -123,7 +123,7 @@ final class V2Watches implements StateObserver {
         }
         case Outcome.V2Expired(_, List<Outcome.V2Done> ended) -> expired(ended);
         case Outcome.V2AnswerOmitted _ -> onEventsSkipped();
-        case Outcome.V2Refused refused -> counts.refused(refused.action());
+        case Outcome.V2Rejected rejected -> counts.rejected(rejected.action());
         default -> {}
       }
     }

@@ -51,9 +51,9 @@ public final class MemberDisk {
     }
   }
 
-  public MemberDisk(MemberConfig.Folders folders, StateHolder stateHolder, DiskReserve reserve) {
-    state = folders.state();
-    log = folders.log();
+  public MemberDisk(MemberConfig.Directories directories, StateHolder stateHolder, DiskReserve reserve) {
+    state = directories.state();
+    log = directories.log();
     this.stateHolder = stateHolder;
     this.reserve = reserve;
     DiskSpace actual = DiskSpace.of(state);

@@ -13,11 +13,11 @@ final class SpaceAlarm {
   /// The alarm ends when its cause has been gone for this long.
   private static final long CALM_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /// The alarm ends when the refused write would fit into this share of the quota.
+  /// The alarm ends when the rejected write would fit into this share of the quota.
   private static final double ENDING_SHARE = 0.95;
 
   private final long quotaBytes;
-  private long refusedBytes;
+  private long rejectedBytes;
   private boolean wasDiskFull;
   private long lastRoomNanos;
   private long lastCauseNanos;
@@ -29,9 +29,9 @@ final class SpaceAlarm {
   }
 
   /// Records that the quota had no room for a write.
-  synchronized void refused(long bytes, long nowNanos) {
+  synchronized void rejected(long bytes, long nowNanos) {
     // A write that can never fit must not keep the alarm for ever.
-    refusedBytes = Math.min(bytes, quotaBytes / 2);
+    rejectedBytes = Math.min(bytes, quotaBytes / 2);
     lastCauseNanos = nowNanos;
   }
 
@@ -48,7 +48,7 @@ final class SpaceAlarm {
     wasDiskFull = isDiskFull || (wasDiskFull && disk.spareBytes() < disk.marginBytes() / 2);
     if (wasDiskFull
         || disk.spareBytes() < 0
-        || usedBytes + refusedBytes > quotaBytes * ENDING_SHARE) {
+        || usedBytes + rejectedBytes > quotaBytes * ENDING_SHARE) {
       lastCauseNanos = nowNanos;
     }
     return isDiskFull || (isRaised && nowNanos - lastCauseNanos < CALM_NANOS);

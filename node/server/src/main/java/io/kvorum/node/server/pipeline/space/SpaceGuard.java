@@ -109,24 +109,24 @@ public final class SpaceGuard implements WriteAdmission.Space {
   }
 
   @Override
-  public @Nullable ApiError refusal(Command command) {
+  public @Nullable ApiError rejection(Command command) {
     if (command instanceof V2Command change && !hasSpaceFor(change)) {
       return ApiError.NO_SPACE;
     }
     return parts.disk().hasRoomForDeletions(command)
-        ? refusal(Quota.cost(command))
+        ? rejection(Quota.cost(command))
         : ApiError.DELETION_TOO_LARGE;
   }
 
   @Override
-  public @Nullable ApiError refusal(long cost) {
+  public @Nullable ApiError rejection(long cost) {
     ReadView stats = parts.views().stats();
     if (cost > 0 && isAlarmed(stats)) {
-      // The state machine would refuse it too, but only after it has taken space in the log.
+      // The state machine would reject it too, but only after it has taken space in the log.
       return ApiError.NO_SPACE;
     }
     if (cost > 0 && usedBytes(stats) > quotaBytes - cost) {
-      alarm.refused(cost, System.nanoTime());
+      alarm.rejected(cost, System.nanoTime());
       changeAlarm(Alarm.Action.ACTIVATE, "the store has reached its quota");
       return ApiError.NO_SPACE;
     }
@@ -153,7 +153,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
     return false;
   }
 
-  /// Under pressure, history is no reason to refuse a write: it goes as soon as it is old enough.
+  /// Under pressure, history is no reason to reject a write: it goes as soon as it is old enough.
   private long usedBytes(ReadView view) {
     return pressure == null ? view.bytesInUse() : view.liveBytes();
   }

@@ -37,7 +37,7 @@ final class JwtTokensTest {
 
   private static final long NOW = 1_000;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final KvStateMachine kv =
       KvStateMachine.open(new MemoryStore(), ApplyBounds.within(1 << 20));
@@ -45,7 +45,7 @@ final class JwtTokensTest {
 
   @BeforeEach
   void openWithUsers() throws Exception {
-    Path secret = Files.writeString(folder.resolve("secret"), "secret");
+    Path secret = Files.writeString(directory.resolve("secret"), "secret");
     var spec = new TokenSpec.Jwt("", secret.toString(), SignMethod.HS256, Duration.ofMinutes(5));
     tokens = new JwtTokens(spec, JwtKeys.read(spec), () -> NOW);
     apply(new AuthCommand.UserAdd("root", "hash", false));
@@ -74,7 +74,7 @@ final class JwtTokensTest {
             + "."
             + encoded("{\"username\":\"alice\",\"revision\":%d%s}".formatted(revision, claims));
     Mac mac = Mac.getInstance("HmacSHA256");
-    mac.init(new SecretKeySpec(Files.readAllBytes(folder.resolve("secret")), "HmacSHA256"));
+    mac.init(new SecretKeySpec(Files.readAllBytes(directory.resolve("secret")), "HmacSHA256"));
     byte[] signature = mac.doFinal(content.getBytes(StandardCharsets.US_ASCII));
     String token =
         content + "." + Base64.getUrlEncoder().withoutPadding().encodeToString(signature);
@@ -118,7 +118,7 @@ final class JwtTokensTest {
   }
 
   @Test
-  void tokenOfAnotherMethod_isRefused_evenWithTheSameSecret() throws Exception {
+  void tokenOfAnotherMethod_isRejected_evenWithTheSameSecret() throws Exception {
     String token =
         tokens(SignMethod.HS384, SignMethod.HS384).signed("alice", accounts().revision());
 
@@ -133,8 +133,8 @@ final class JwtTokensTest {
   }
 
   private JwtTokens tokens(SignMethod method, SignMethod ofKeys) throws Exception {
-    Path signing = folder.resolve("secret");
-    Path verifying = folder.resolve("public");
+    Path signing = directory.resolve("secret");
+    Path verifying = directory.resolve("public");
     if (!method.isShared()) {
       KeyPair keys = keys(ofKeys);
       Files.writeString(signing, Pem.text("PRIVATE KEY", keys.getPrivate().getEncoded()));

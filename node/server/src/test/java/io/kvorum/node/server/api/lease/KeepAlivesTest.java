@@ -73,7 +73,7 @@ final class KeepAlivesTest {
   }
 
   @Test
-  void refusal_followsTheEarlierAnswers() {
+  void rejection_followsTheEarlierAnswers() {
     var client = new Client(1, FORBIDDEN, 2);
     roundTrip();
     assertThat(client.answered).containsExactly(1L);

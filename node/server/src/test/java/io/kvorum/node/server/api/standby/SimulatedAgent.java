@@ -103,10 +103,10 @@ final class SimulatedAgent implements Stores, Stores.Target {
     if (isDead) {
       throw new KilledException();
     }
-    boolean isRefused = isFirewalled || (side == Side.SOURCE && world.isSourceStopped);
-    blockedUntil = world.now + ((isRefused || isUp) && random.nextBoolean() ? 0 : timeout);
+    boolean isRejected = isFirewalled || (side == Side.SOURCE && world.isSourceStopped);
+    blockedUntil = world.now + ((isRejected || isUp) && random.nextBoolean() ? 0 : timeout);
     throw new StoreFailure(
-        side, isRefused && hasConnected ? Kind.STOPPED : Kind.UNAVAILABLE, "no answer");
+        side, isRejected && hasConnected ? Kind.STOPPED : Kind.UNAVAILABLE, "no answer");
   }
 
   @Override

@@ -68,10 +68,10 @@ final class WatchSharingTest {
   }
 
   @Test
-  void withoutWatchers_theHubGetsNoWork_alsoAfterARefusal() {
-    var refused = watching("k".repeat(65 << 20), "", 0);
+  void withoutWatchers_theHubGetsNoWork_alsoAfterARejection() {
+    var rejected = watching("k".repeat(65 << 20), "", 0);
     hand.settle();
-    assertThat(refused.responses.getLast().getCancelReason())
+    assertThat(rejected.responses.getLast().getCancelReason())
         .isEqualTo(CancelReason.NO_MEMORY.text().value);
 
     hand.put("k", Bytes.wrap(new byte[1 << 20]));

@@ -37,17 +37,17 @@ import org.junit.jupiter.api.io.TempDir;
 /// - `tree` lists the directory.
 final class BootstrapGoldenTest {
 
-  @TempDir Path folder;
+  @TempDir Path tempDir;
 
   @TestFactory
   List<DynamicTest> scripts() {
     return Golden.scripts(
-        Path.of("src/test/resources/golden/bootstrap"), () -> new Scene(freshFolder())::run);
+        Path.of("src/test/resources/golden/bootstrap"), () -> new Scene(freshDirectory())::run);
   }
 
-  private Path freshFolder() {
+  private Path freshDirectory() {
     try {
-      return Files.createTempDirectory(folder, "scene");
+      return Files.createTempDirectory(tempDir, "scene");
     } catch (IOException e) {
       throw new java.io.UncheckedIOException(e);
     }
@@ -63,8 +63,8 @@ final class BootstrapGoldenTest {
     private volatile Answer second = answer;
     private volatile long answerMillis;
 
-    Scene(Path folder) {
-      this.data = folder.resolve("data");
+    Scene(Path tempDir) {
+      this.data = tempDir.resolve("data");
       this.member = data.resolve("member");
     }
 

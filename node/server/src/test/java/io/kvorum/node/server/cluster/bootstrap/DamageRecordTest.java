@@ -12,11 +12,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Which later starts a damage stops. `ProcessIT` and `DamageIT` have real processes.
 final class DamageRecordTest {
-  @TempDir Path folder;
+  @TempDir Path tempDir;
 
   @Test
   void damage_stopsOnlyTheVersionThatFoundIt() throws IOException {
-    try (var directory = DataDirectory.open(folder, folder.resolve("member/log"))) {
+    try (var directory = DataDirectory.open(tempDir, tempDir.resolve("member/log"))) {
       var finder = new DamageRecord(directory, "1.0.0");
       finder.maybeWrite(new StartFailure(ExitCode.DAMAGED_LOG, "entry 7 is lost"));
       assertThatThrownBy(finder::check)
@@ -26,7 +26,7 @@ final class DamageRecordTest {
               failure -> assertThat(failure.exitCode()).isEqualTo(ExitCode.DAMAGED_LOG));
 
       new DamageRecord(directory, "1.1.0").check();
-      assertThat(folder.resolve("member/DAMAGED")).doesNotExist();
+      assertThat(tempDir.resolve("member/DAMAGED")).doesNotExist();
     }
   }
 }

@@ -16,36 +16,36 @@ import org.junit.jupiter.api.io.TempDir;
 /// processes.)
 final class DataDirectoryTest {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void lockedDirectory_namesItsHolder() {
-    try (var held = DataDirectory.open(folder.resolve("a"), folder.resolve("log"))) {
+    try (var held = DataDirectory.open(directory.resolve("a"), directory.resolve("log"))) {
       assertThat(held.identity()).isEmpty();
-      assertThatThrownBy(() -> DataDirectory.open(folder.resolve("a"), folder.resolve("log2")))
+      assertThatThrownBy(() -> DataDirectory.open(directory.resolve("a"), directory.resolve("log2")))
           .isInstanceOf(StartFailure.class)
           .hasMessageContaining("in use by process " + ProcessHandle.current().pid());
     }
   }
 
   @Test
-  void sharedLogDirectory_isRefused() {
-    try (var held = DataDirectory.open(folder.resolve("a"), folder.resolve("log"))) {
-      assertThat(held.folders().log()).isEqualTo(folder.resolve("log"));
-      assertThatThrownBy(() -> DataDirectory.open(folder.resolve("b"), folder.resolve("log")))
+  void sharedLogDirectory_isRejected() {
+    try (var held = DataDirectory.open(directory.resolve("a"), directory.resolve("log"))) {
+      assertThat(held.directories().log()).isEqualTo(directory.resolve("log"));
+      assertThatThrownBy(() -> DataDirectory.open(directory.resolve("b"), directory.resolve("log")))
           .isInstanceOf(StartFailure.class)
-          .hasMessageContaining("directory " + folder.resolve("log") + " is in use by process");
+          .hasMessageContaining("directory " + directory.resolve("log") + " is in use by process");
     }
   }
 
   @Test
   void closedDirectory_opensAgain() {
-    DataDirectory.open(folder, folder.resolve("member/log")).close();
-    DataDirectory.open(folder, folder.resolve("member/log")).close();
+    DataDirectory.open(directory, directory.resolve("member/log")).close();
+    DataDirectory.open(directory, directory.resolve("member/log")).close();
   }
 
   @Test
-  void unwritableParent_isRefused() {
+  void unwritableParent_isRejected() {
     assertThatThrownBy(() -> DataDirectory.open(Path.of("/proc/none"), Path.of("/proc/none/log")))
         .isInstanceOfSatisfying(
             StartFailure.class,
@@ -56,16 +56,16 @@ final class DataDirectoryTest {
   /// A directory with data may have been opened to a backup job on purpose.
   @Test
   void givenLogDirectory_becomesPrivateWhileItIsEmpty() throws IOException {
-    Path log = Files.createDirectory(folder.resolve("log"));
+    Path log = Files.createDirectory(directory.resolve("log"));
     var open = PosixFilePermissions.fromString("rwxr-xr-x");
     Files.setPosixFilePermissions(log, open);
-    DataDirectory.open(folder.resolve("a"), log).close();
+    DataDirectory.open(directory.resolve("a"), log).close();
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(log)))
         .isEqualTo("rwx------");
 
     Files.createFile(log.resolve("segment"));
     Files.setPosixFilePermissions(log, open);
-    DataDirectory.open(folder.resolve("a"), log, _ -> {}).close();
+    DataDirectory.open(directory.resolve("a"), log, _ -> {}).close();
     assertThat(Files.getPosixFilePermissions(log)).isEqualTo(open);
   }
 }

@@ -55,8 +55,8 @@ public final class Forger {
     public void onNext(Handshake handshake) {}
 
     @Override
-    public void onError(Throwable refusal) {
-      status.complete(Status.fromThrowable(refusal));
+    public void onError(Throwable rejection) {
+      status.complete(Status.fromThrowable(rejection));
     }
 
     @Override

@@ -36,7 +36,7 @@ final class LeaderClientTest {
   @AutoClose private final EventLoops loops = EventLoops.start("follower");
 
   @Test
-  void promotionThatTheLeaderNeverAnswers_isNotReportedAsRefused() throws IOException {
+  void promotionThatTheLeaderNeverAnswers_isNotReportedAsRejected() throws IOException {
     String address = Loopback.next(PORT);
     Server leader =
         NettyServerBuilder.forAddress(new InetSocketAddress(address, PORT))

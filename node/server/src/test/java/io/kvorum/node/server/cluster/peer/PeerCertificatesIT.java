@@ -39,12 +39,12 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("store")
 final class PeerCertificatesIT {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /// The JDK asks no trust manager about a session that is resumed.
   @Test
-  void revokedCertificate_isRefusedInAResumedSession() throws Exception {
-    var certificates = new Certificates(folder);
+  void revokedCertificate_isRejectedInAResumedSession() throws Exception {
+    var certificates = new Certificates(directory);
     certificates.issue("member", "IP:127.0.0.1");
     certificates.issue("lost", "IP:127.0.0.1");
     for (String version : List.of("TLSv1.2", "TLSv1.3")) {
@@ -73,7 +73,7 @@ final class PeerCertificatesIT {
   /// As for etcd. The JDK asks nothing of the authorities themselves.
   @Test
   void expiredAuthority_isTrustedByNeitherSide() throws Exception {
-    var certificates = new Certificates(folder);
+    var certificates = new Certificates(directory);
     certificates.issue("member", "IP:127.0.0.1");
     certificates.issue("other", "IP:127.0.0.1");
     certificates.revoke("other");
@@ -151,8 +151,8 @@ final class PeerCertificatesIT {
               .withDeadlineAfter(2, TimeUnit.MINUTES)
               .describe(DescribeRequest.getDefaultInstance());
       return "told";
-    } catch (StatusRuntimeException refused) {
-      return String.valueOf(refused.getMessage());
+    } catch (StatusRuntimeException rejected) {
+      return String.valueOf(rejected.getMessage());
     } finally {
       channel.shutdownNow();
     }

@@ -28,10 +28,10 @@ final class PeerCodecTest {
 
   /// Anything else would cost the log a stack trace, and would not name the sender.
   @Test
-  void envelopeWithAnyByteAltered_isReadOrRefused() {
+  void envelopeWithAnyByteAltered_isReadOrRejected() {
     var members =
         Membership.of(List.of(new MemberId(1), new MemberId(2)), List.of(new MemberId(3)));
-    var refusals = new HashSet<Class<?>>();
+    var rejections = new HashSet<Class<?>>();
     for (Message message :
         List.of(
             new Message.Append(2, AT, List.of(Entry.empty(2, 6), Entry.empty(2, 7)), 5),
@@ -42,11 +42,11 @@ final class PeerCodecTest {
         bytes[change >> Byte.SIZE] = (byte) change;
         try {
           PeerCodec.read(Envelope.parseFrom(bytes));
-        } catch (InvalidProtocolBufferException | IllegalArgumentException refusal) {
-          refusals.add(refusal.getClass());
+        } catch (InvalidProtocolBufferException | IllegalArgumentException rejection) {
+          rejections.add(rejection.getClass());
         }
       }
     }
-    assertThat(refusals).contains(IllegalArgumentException.class);
+    assertThat(rejections).contains(IllegalArgumentException.class);
   }
 }

@@ -26,11 +26,11 @@ final class PeerLimitsTest {
 
   private static final int TOO_LARGE_BYTES = 2 << 20;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
-  void messageLargerThanAnyMembers_isRefused() {
-    try (var cluster = LocalCluster.started(folder, 1)) {
+  void messageLargerThanAnyMembers_isRejected() {
+    try (var cluster = LocalCluster.started(directory, 1)) {
       URI url = URI.create(cluster.node(1).peerUrl());
       ManagedChannel channel =
           NettyChannelBuilder.forAddress(url.getHost(), url.getPort()).usePlaintext().build();

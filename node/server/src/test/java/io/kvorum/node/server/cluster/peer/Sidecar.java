@@ -40,7 +40,7 @@ public final class Sidecar implements AutoCloseable {
         Socket client = listener.accept();
         try {
           pass(client, new Socket(member.getAddress(), member.getPort()));
-        } catch (IOException refused) {
+        } catch (IOException rejected) {
           held.add(client);
         }
       } catch (IOException closed) {

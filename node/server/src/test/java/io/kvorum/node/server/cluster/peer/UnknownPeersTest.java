@@ -31,13 +31,13 @@ final class UnknownPeersTest {
   private static final int PORT = 2380;
   private static final int HELLOS = Effort.choose(300, 2_000);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
-  void strangers_areRefusedAsByEtcd_andNotDialled() throws Exception {
+  void strangers_areRejectedAsByEtcd_andNotDialled() throws Exception {
     var dialled = new AtomicInteger();
     String address = Loopback.next(PORT);
-    try (var cluster = LocalCluster.started(folder, 1);
+    try (var cluster = LocalCluster.started(directory, 1);
         var listener = new ServerSocket(PORT, 0, InetAddress.ofLiteral(address))) {
       var _ =
           Thread.ofVirtual()
@@ -85,8 +85,8 @@ final class UnknownPeersTest {
               MessageBatch.getDefaultInstance())
           .next()
           .toString();
-    } catch (StatusRuntimeException refused) {
-      return String.valueOf(refused.getMessage());
+    } catch (StatusRuntimeException rejected) {
+      return String.valueOf(rejected.getMessage());
     }
   }
 }

@@ -24,14 +24,14 @@ final class SnapshotFilesTest {
   private static final Map<String, String> LATER =
       Map.of("2.sst", "bb", "3.sst", "cc", "CURRENT", "m2");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /// A leader that sends single bytes. It runs `step` before each, and before a call's end.
   private SnapshotFiles from(Map<String, String> files, Runnable step) {
     var manifest = SnapshotManifest.newBuilder();
     files.forEach((name, text) -> manifest.addFilesBuilder().setName(name).setSize(text.length()));
     return new SnapshotFiles(
-        folder,
+        directory,
         manifest.build(),
         request -> {
           ByteString all = ByteString.copyFromUtf8(files.getOrDefault(request.getName(), ""));
@@ -55,8 +55,8 @@ final class SnapshotFilesTest {
     SnapshotFiles copy = from(files, step);
     List<SnapshotFile> missing = copy.prepare();
     copy.fetch(missing);
-    assertThat(folder.toFile().list()).containsExactlyInAnyOrderElementsOf(files.keySet());
-    files.forEach((name, text) -> assertThat(folder.resolve(name)).hasContent(text));
+    assertThat(directory.toFile().list()).containsExactlyInAnyOrderElementsOf(files.keySet());
+    files.forEach((name, text) -> assertThat(directory.resolve(name)).hasContent(text));
     return missing.stream().map(SnapshotFile::getName).toList();
   }
 

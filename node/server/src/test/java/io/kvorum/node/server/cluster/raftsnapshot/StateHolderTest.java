@@ -29,7 +29,7 @@ final class StateHolderTest {
   private static final int REPLACEMENTS = 6;
   private static final int KEYS_A_TIME = 200;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /// etcd replaced its state by a snapshot while a defragmentation rewrote it, and lost the one or
   /// the other.
@@ -38,13 +38,13 @@ final class StateHolderTest {
     var failed = new AtomicReference<@Nullable Throwable>();
     var home =
         new StateHolder(
-            Files.createDirectory(folder.resolve("state")), StoreSettings.DEFAULT, failed::set);
+            Files.createDirectory(directory.resolve("state")), StoreSettings.DEFAULT, failed::set);
     var done = new AtomicBoolean();
     Thread defragmenting = Thread.ofPlatform().start(() -> defragment(home, done, failed));
     for (int round = 1; round <= REPLACEMENTS; round++) {
       KvStateMachine kv = home.current().kv();
       put(kv);
-      Path received = folder.resolve("received-" + round);
+      Path received = directory.resolve("received-" + round);
       home.current().store().checkpoint(received);
       var position = new LogPosition(1, kv.appliedIndex());
       home.replaceBy(received, position);
@@ -66,12 +66,12 @@ final class StateHolderTest {
   void replacedState_isDeletedAfterItsLastReader() throws Exception {
     var home =
         new StateHolder(
-            Files.createDirectory(folder.resolve("state")), StoreSettings.DEFAULT, _ -> {});
+            Files.createDirectory(directory.resolve("state")), StoreSettings.DEFAULT, _ -> {});
     StateHolder.Opened old = home.current();
     put(old.kv());
-    old.store().checkpoint(folder.resolve("received"));
+    old.store().checkpoint(directory.resolve("received"));
     try (ReadView _ = old.kv().view()) {
-      home.replaceBy(folder.resolve("received"), new LogPosition(1, old.kv().appliedIndex()));
+      home.replaceBy(directory.resolve("received"), new LogPosition(1, old.kv().appliedIndex()));
       home.retireReplaced();
       put(home.current().kv());
       assertThat(old.path()).exists();

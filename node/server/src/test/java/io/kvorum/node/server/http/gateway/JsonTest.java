@@ -55,7 +55,7 @@ final class JsonTest {
   }
 
   @Test
-  void damagedJson_isRefusedOrRead() {
+  void damagedJson_isRejectedOrRead() {
     Seeds.forEach(
         2_000,
         random -> {
@@ -66,8 +66,8 @@ final class JsonTest {
           }
           try {
             var _ = MessageReader.read(json, message.getDefaultInstanceForType());
-          } catch (MalformedBodyException refused) {
-            assertThat(refused).hasMessageStartingWith("invalid JSON at ");
+          } catch (MalformedBodyException rejected) {
+            assertThat(rejected).hasMessageStartingWith("invalid JSON at ");
           }
         });
   }
@@ -171,14 +171,14 @@ final class JsonTest {
               .toString()
               .strip()
               .replace('\n', ' ');
-    } catch (MalformedBodyException refused) {
-      actual = refused.getMessage();
+    } catch (MalformedBodyException rejected) {
+      actual = rejected.getMessage();
     }
     assertThat(actual).contains(expected);
   }
 
   @Test
-  void textThatIsNotUnicode_isRefused() {
+  void textThatIsNotUnicode_isRejected() {
     var user = AuthUserAddRequest.getDefaultInstance();
     byte[] halfAPair = "{\"name\":\"\\uD800\"}".getBytes(StandardCharsets.US_ASCII);
     byte[] latin = "{\"name\":\"ä\"}".getBytes(StandardCharsets.ISO_8859_1);
@@ -190,7 +190,7 @@ final class JsonTest {
   }
 
   @Test
-  void deepNesting_isRefused() {
+  void deepNesting_isRejected() {
     String deep = "{\"other\":" + "[".repeat(200_000);
     assertThatThrownBy(() ->
             MessageReader.read(

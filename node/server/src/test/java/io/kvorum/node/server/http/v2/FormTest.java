@@ -33,7 +33,7 @@ final class FormTest {
   }
 
   @Test
-  void tooManyFields_areRefused() throws Exception {
+  void tooManyFields_areRejected() throws Exception {
     String most = "a=b&".repeat(Form.MAX_FIELDS - 1) + "last=1";
     assertThat(form(most, "").first("last")).isEqualTo("1");
     assertThatThrownBy(() -> form(most + "&c=d", "")).hasMessage("more than 10000 fields");

@@ -94,8 +94,8 @@ final class V2FuzzTest extends FuzzTarget {
   private static void respond(Outcome outcome) {
     if (outcome instanceof Outcome.V2Done done) {
       requireJson(V2EventJson.event(done.event()));
-    } else if (outcome instanceof Outcome.V2Refused refused) {
-      requireJson(V2Error.of(refused).answer().body().toStringUtf8());
+    } else if (outcome instanceof Outcome.V2Rejected rejected) {
+      requireJson(V2Error.of(rejected).answer().body().toStringUtf8());
     }
   }
 

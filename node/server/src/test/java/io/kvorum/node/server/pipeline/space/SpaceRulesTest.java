@@ -126,9 +126,9 @@ final class SpaceRulesTest {
   }
 
   @Test
-  void quotaAlarm_staysUntilTheRefusedWriteFitsWell() {
+  void quotaAlarm_staysUntilTheRejectedWriteFitsWell() {
     var alarm = new SpaceAlarm(1_000, 0);
-    alarm.refused(300, 0);
+    alarm.rejected(300, 0);
 
     assertThat(alarm.step(100 * TICK_NANOS, true, 690, disk(800, 0, 0))).isTrue();
     assertThat(alarm.step(200 * TICK_NANOS, true, 640, disk(800, 0, 0))).isFalse();

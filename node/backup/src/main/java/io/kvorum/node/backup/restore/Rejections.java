@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /// Says why a revision cannot be restored, and what can be instead.
-record Refusals(Catalog catalog, Downloads downloads) {
+record Rejections(Catalog catalog, Downloads downloads) {
 
   /// A result file has room for this many.
   private static final int MAX_OBJECTS_SHOWN = 3;
@@ -47,7 +47,7 @@ record Refusals(Catalog catalog, Downloads downloads) {
             new ArchiveException(
                 Reason.OUT_OF_RANGE,
                 "%s does not cover revision %d; the revisions that it can restore are %s"
-                    .formatted(catalog.folder().uri(), revision, gaps.ranges())));
+                    .formatted(catalog.directory().uri(), revision, gaps.ranges())));
   }
 
   /// The damage that is known in these backups. Empty if there is none.
@@ -67,7 +67,7 @@ record Refusals(Catalog catalog, Downloads downloads) {
                         revision < chain.newest().revision() ? " before it" : "",
                         name.revision(),
                         name.revision()))
-            .or(() -> anyIntact().map(Refusals::offer))
+            .or(() -> anyIntact().map(Rejections::offer))
             .orElse("no revision can be restored");
     return new ArchiveException(
         Reason.DAMAGED,

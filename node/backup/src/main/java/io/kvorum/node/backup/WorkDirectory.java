@@ -13,11 +13,11 @@ import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/// A private folder for the files of one run, which is removed when the run ends.
+/// A private directory for the files of one run, which is removed when the run ends.
 ///
 /// A lock file lies beside it. The kernel frees the lock of a killed run, and so the next run knows
-/// which folders it may remove.
-public final class WorkFolder implements AutoCloseable {
+/// which directories it may remove.
+public final class WorkDirectory implements AutoCloseable {
 
   private static final String PREFIX = "kvorum-work-";
   private static final String LOCK = ".lock";
@@ -26,38 +26,38 @@ public final class WorkFolder implements AutoCloseable {
   private final FileChannel lock;
   private int files;
 
-  private WorkFolder(Path lockFile, FileChannel lock) {
+  private WorkDirectory(Path lockFile, FileChannel lock) {
     this.lockFile = lockFile;
     this.lock = lock;
   }
 
-  /// Removes what killed runs left in `parent`, and creates a folder there.
-  public static WorkFolder in(Path parent) {
+  /// Removes what killed runs left in `parent`, and creates a directory there.
+  public static WorkDirectory in(Path parent) {
     try {
       if (!Files.isDirectory(parent)) {
         Files.createDirectories(parent);
       }
       try (DirectoryStream<Path> locks = Files.newDirectoryStream(parent, PREFIX + "*" + LOCK)) {
-        locks.forEach(WorkFolder::maybeRemoveAbandoned);
+        locks.forEach(WorkDirectory::maybeRemoveAbandoned);
       }
       Path lockFile = Files.createTempFile(parent.toAbsolutePath(), PREFIX, LOCK);
       FileChannel lock = FileChannel.open(lockFile, StandardOpenOption.WRITE);
       var _ = lock.lock();
-      Files.createDirectory(folderOf(lockFile), PortableFiles.mode(parent, "rwx------"));
-      return new WorkFolder(lockFile, lock);
+      Files.createDirectory(directoryOf(lockFile), PortableFiles.mode(parent, "rwx------"));
+      return new WorkDirectory(lockFile, lock);
     } catch (IOException e) {
       throw ArchiveException.of(parent, e);
     }
   }
 
   private static void maybeRemoveAbandoned(Path lockFile) {
-    // A run creates its folder only once it has the lock.
-    if (!Files.isDirectory(folderOf(lockFile), LinkOption.NOFOLLOW_LINKS)) {
+    // A run creates its directory only once it has the lock.
+    if (!Files.isDirectory(directoryOf(lockFile), LinkOption.NOFOLLOW_LINKS)) {
       return;
     }
     try (FileChannel channel = FileChannel.open(lockFile, StandardOpenOption.WRITE)) {
       if (channel.tryLock() != null) {
-        remove(folderOf(lockFile));
+        remove(directoryOf(lockFile));
         remove(lockFile);
       }
     } catch (IOException | OverlappingFileLockException | ArchiveException _) {
@@ -65,17 +65,17 @@ public final class WorkFolder implements AutoCloseable {
     }
   }
 
-  private static Path folderOf(Path lockFile) {
+  private static Path directoryOf(Path lockFile) {
     String name = lockFile.getFileName().toString();
     return lockFile.resolveSibling(name.substring(0, name.length() - LOCK.length()));
   }
 
-  /// Returns a path in the folder that nothing has used yet.
+  /// Returns a path in the directory that nothing has used yet.
   public Path newPath(String ending) {
-    return folderOf(lockFile).resolve(++files + "-" + ending);
+    return directoryOf(lockFile).resolve(++files + "-" + ending);
   }
 
-  /// Removes a file, or a folder with its contents, if it exists.
+  /// Removes a file, or a directory with its contents, if it exists.
   public static void remove(Path path) {
     if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
       return;
@@ -94,7 +94,7 @@ public final class WorkFolder implements AutoCloseable {
   @Override
   public void close() {
     try (lock) {
-      remove(folderOf(lockFile));
+      remove(directoryOf(lockFile));
       remove(lockFile);
     } catch (IOException | ArchiveException _) {
       // The result of the run counts for more. The next run removes the rest.

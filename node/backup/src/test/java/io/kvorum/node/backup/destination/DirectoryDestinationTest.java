@@ -21,33 +21,33 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-final class FolderDestinationTest implements DestinationContract {
+final class DirectoryDestinationTest implements DestinationContract {
 
-  private final Path folder;
+  private final Path directory;
 
-  FolderDestinationTest(@TempDir Path folder) {
-    this.folder = folder;
+  DirectoryDestinationTest(@TempDir Path directory) {
+    this.directory = directory;
   }
 
   @Override
   public Destination destination() {
-    return Destinations.open("file://" + folder, new S3Options(null, null, false, null, null));
+    return Destinations.open("file://" + directory, new S3Options(null, null, false, null, null));
   }
 
   @Test
   void ofRacingWriters_oneWins() throws Exception {
-    Path file = folder.resolve("raced");
+    Path file = directory.resolve("raced");
     race(file, n -> destination().create("raced", new ByteArrayInputStream(new byte[] {n})));
   }
 
   @Test
   void ofRacingWriters_oneWinsWithoutHardLinks() throws Exception {
-    Path file = folder.resolve("raced");
+    Path file = directory.resolve("raced");
     race(
         file,
         n ->
-            FolderDestination.renameUnlessTaken(
-                Files.write(folder.resolve(".kvorum-upload-" + n), new byte[] {n}), file));
+            DirectoryDestination.renameUnlessTaken(
+                Files.write(directory.resolve(".kvorum-upload-" + n), new byte[] {n}), file));
     assertThat(destination().list("")).extracting(StoredObject::name).containsExactly("raced");
   }
 
@@ -72,14 +72,14 @@ final class FolderDestinationTest implements DestinationContract {
     assertThatThrownBy(() -> destination().create("a", content))
         .isInstanceOf(UncheckedIOException.class);
 
-    assertThat(folder).isEmptyDirectory();
+    assertThat(directory).isEmptyDirectory();
   }
 
   @Test
   void abortUploads_removesOnlyOldUploads() throws IOException {
-    Path fresh = Files.createFile(folder.resolve(".kvorum-upload-1"));
-    Path old = Files.createFile(folder.resolve(".kvorum-upload-2"));
-    Path object = Files.createFile(folder.resolve("object"));
+    Path fresh = Files.createFile(directory.resolve(".kvorum-upload-1"));
+    Path old = Files.createFile(directory.resolve(".kvorum-upload-2"));
+    Path object = Files.createFile(directory.resolve("object"));
     Files.setLastModifiedTime(old, FileTime.from(Instant.EPOCH));
     Files.setLastModifiedTime(object, FileTime.from(Instant.EPOCH));
 
@@ -98,15 +98,15 @@ final class FolderDestinationTest implements DestinationContract {
         .isInstanceOfSatisfying(
             IOException.class,
             full ->
-                assertThat(FolderErrors.explain("write", "file:///a", full).kind())
+                assertThat(DirectoryErrors.explain("write", "file:///a", full).kind())
                     .isEqualTo(Kind.FULL));
   }
 
   @Test
-  void fileInPlaceOfAFolder_isNamed() throws IOException {
-    Files.createFile(folder.resolve("a"));
+  void fileInPlaceOfADirectory_isNamed() throws IOException {
+    Files.createFile(directory.resolve("a"));
 
     assertThat(failure(() -> destination().create("a/b", InputStream.nullInputStream())))
-        .hasMessageEndingWith(folder + "/a: Not a directory; check the destination's path");
+        .hasMessageEndingWith(directory + "/a: Not a directory; check the destination's path");
   }
 }

@@ -1,7 +1,7 @@
 package io.kvorum.node.core.kv.model;
 
 /// The errors of API v2, with etcd's codes and messages.
-public enum V2Refusal {
+public enum V2Rejection {
   KEY_NOT_FOUND(100, "Key not found"),
   COMPARE_FAILED(101, "Compare failed"),
   NOT_A_FILE(102, "Not a file"),
@@ -14,7 +14,7 @@ public enum V2Refusal {
   private final int code;
   private final String message;
 
-  V2Refusal(int code, String message) {
+  V2Rejection(int code, String message) {
     this.code = code;
     this.message = message;
   }

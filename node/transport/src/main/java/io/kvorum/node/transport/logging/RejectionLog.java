@@ -8,12 +8,12 @@ import org.slf4j.LoggerFactory;
 
 /// Counts and logs failed authentication on all ports, with the address and the cause. The log is
 /// rate-limited, so that an attacker cannot fill the disk.
-public final class RefusalLog {
+public final class RejectionLog {
   /// Connections rejected by TLS.
-  public static final RefusalLog CONNECTIONS = new RefusalLog("connection");
+  public static final RejectionLog CONNECTIONS = new RejectionLog("connection");
 
   /// Logins with a wrong name or password.
-  public static final RefusalLog LOGINS = new RefusalLog("login");
+  public static final RejectionLog LOGINS = new RejectionLog("login");
 
   /// The limit per ten seconds: more than a person reads, but little for a disk.
   private static final int MAX_LINES = 100;
@@ -26,11 +26,11 @@ public final class RefusalLog {
   private final RateLimitedLog log =
       new RateLimitedLog(LoggerFactory.getLogger("security"), MAX_LINES);
 
-  private RefusalLog(String what) {
+  private RejectionLog(String what) {
     this.what = what;
   }
 
-  /// The metric's label for this kind of refusal.
+  /// The metric's label for this kind of rejection.
   public String what() {
     return what;
   }
@@ -39,7 +39,7 @@ public final class RefusalLog {
     return count.sum();
   }
 
-  /// Counts a refusal, and logs it within the rate limit.
+  /// Counts a rejection, and logs it within the rate limit.
   ///
   /// @param remote null if the connection was already closed
   public void record(@Nullable SocketAddress remote, String cause) {

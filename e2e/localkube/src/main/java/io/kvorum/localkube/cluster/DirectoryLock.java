@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /// Ensures that only one process uses a state directory. The kernel releases the lock when that
 /// process dies. The file holds its PID.
-public final class FolderLock implements AutoCloseable {
+public final class DirectoryLock implements AutoCloseable {
 
   /// Another process already uses the directory.
   public static final class AlreadyLocked extends RuntimeException {
@@ -38,12 +38,12 @@ public final class FolderLock implements AutoCloseable {
   private final Path file;
   private final FileChannel channel;
 
-  private FolderLock(Path file, FileChannel channel) {
+  private DirectoryLock(Path file, FileChannel channel) {
     this.file = file;
     this.channel = channel;
   }
 
-  static FolderLock take(Path file) {
+  static DirectoryLock take(Path file) {
     if (!HELD_BY_THIS_PROCESS.add(file)) {
       throw new AlreadyLocked(file, ProcessHandle.current().pid());
     }
@@ -54,7 +54,7 @@ public final class FolderLock implements AutoCloseable {
         byte[] pid = Long.toString(ProcessHandle.current().pid()).getBytes(StandardCharsets.UTF_8);
         channel.truncate(0);
         channel.write(ByteBuffer.wrap(pid), 0);
-        return new FolderLock(file, channel);
+        return new DirectoryLock(file, channel);
       }
       channel.close();
       HELD_BY_THIS_PROCESS.remove(file);

@@ -9,24 +9,24 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /// Operations on directory trees.
-final class Folders {
+final class Directories {
 
-  private Folders() {}
+  private Directories() {}
 
-  /// Everything below a folder, parents first.
-  static List<Path> walk(Path folder) throws IOException {
-    try (Stream<Path> paths = Files.walk(folder)) {
+  /// Everything below a directory, parents first.
+  static List<Path> walk(Path directory) throws IOException {
+    try (Stream<Path> paths = Files.walk(directory)) {
       return paths.skip(1).sorted().toList();
     }
   }
 
   /// Deletes a directory recursively, if it exists.
-  static void delete(Path folder) throws IOException {
-    if (Files.exists(folder)) {
-      for (Path path : walk(folder).reversed()) {
+  static void delete(Path directory) throws IOException {
+    if (Files.exists(directory)) {
+      for (Path path : walk(directory).reversed()) {
         Files.delete(path);
       }
-      Files.delete(folder);
+      Files.delete(directory);
     }
   }
 

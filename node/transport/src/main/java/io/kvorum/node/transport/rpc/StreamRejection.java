@@ -7,23 +7,23 @@ import io.kvorum.node.proto.etcd.LeaseGrpc;
 
 /// Makes a client open a stream at another of its endpoints. An error would not do: etcd's Go
 /// client with a password and two endpoints would log in at the other one, and come back each time.
-public final class StreamRefusal {
+public final class StreamRejection {
   /// Sends GOAWAY on the connection. Its open calls go on.
   public static final Attributes.Key<Runnable> DRAIN = Attributes.Key.create("drain");
 
   private static final String KEEP_ALIVE = LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName();
 
-  private StreamRefusal() {}
+  private StreamRejection() {}
 
-  /// Refuses the call that is just starting, unless it has not come by gRPC.
-  public static boolean maybeRefuse(ServerCall<?, ?> call, Metadata headers) {
+  /// Rejects the call that is just starting, unless it has not come by gRPC.
+  public static boolean maybeReject(ServerCall<?, ?> call, Metadata headers) {
     var transport = call.getAttributes().get(ResponseChunks.OF_TRANSPORT);
     Runnable drain = call.getAttributes().get(DRAIN);
     if (transport == null || drain == null) {
       return false;
     }
-    transport.apply(call, headers).refuse();
-    // gRPC repeats a refused stream at the next endpoint, but not the Go client's keep-alives.
+    transport.apply(call, headers).reject();
+    // gRPC repeats a rejected stream at the next endpoint, but not the Go client's keep-alives.
     // After a new connection it starts with a random endpoint.
     if (call.getMethodDescriptor().getFullMethodName().equals(KEEP_ALIVE)) {
       drain.run();

@@ -24,7 +24,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// The objects of one [Timeline] in a destination. Names of objects are relative to it.
-public record ClusterFolder(Destination destination, String clusterId, int number) {
+public record ClusterDirectory(Destination destination, String clusterId, int number) {
 
   /// No manifest or note is longer.
   private static final int MAX_TEXT_BYTES = 1 << 20;
@@ -33,11 +33,11 @@ public record ClusterFolder(Destination destination, String clusterId, int numbe
   private static final int MAX_ATTEMPTS = 1_000;
 
   /// The directory of a timeline. A cluster ID stands for its first.
-  public static Optional<ClusterFolder> parse(Destination destination, String timeline) {
+  public static Optional<ClusterDirectory> parse(Destination destination, String timeline) {
     return Optional.of(Timeline.NAME.matcher(timeline))
         .filter(Matcher::matches)
         .map(parts ->
-            new ClusterFolder(
+            new ClusterDirectory(
                 destination,
                 parts.group(1),
                 Integer.parseInt(Objects.requireNonNullElse(parts.group(2), "1"))));
@@ -69,11 +69,11 @@ public record ClusterFolder(Destination destination, String clusterId, int numbe
   }
 
   /// Another timeline of this cluster.
-  public ClusterFolder withNumber(int other) {
-    return new ClusterFolder(destination, clusterId, other);
+  public ClusterDirectory withNumber(int other) {
+    return new ClusterDirectory(destination, clusterId, other);
   }
 
-  /// Lists the folder.
+  /// Lists the directory.
   public Catalog list() {
     return new Catalog(this, destination.list(name() + "/"));
   }
@@ -102,7 +102,8 @@ public record ClusterFolder(Destination destination, String clusterId, int numbe
     return destination.delete(name() + "/" + object);
   }
 
-  /// Removes what killed writers left in this folder. Other programs may use the rest of a bucket.
+  /// Removes what killed writers left in this directory. Other programs may use the rest of a
+  /// bucket.
   public void abortUploads(Duration olderThan) {
     destination.abortUploads(name() + "/", olderThan);
   }
@@ -116,7 +117,7 @@ public record ClusterFolder(Destination destination, String clusterId, int numbe
       if (Files.size(draft.file()) > destination.maxObjectBytes()) {
         throw new ArchiveException(
             Reason.DESTINATION_FULL,
-            "the backup is over %d GiB, the limit of an object in %s; use a folder instead"
+            "the backup is over %d GiB, the limit of an object in %s; use a directory instead"
                 .formatted(destination.maxObjectBytes() >> 30, uri()));
       }
       BackupName name = takeName(draft, lastSequence);
@@ -155,7 +156,7 @@ public record ClusterFolder(Destination destination, String clusterId, int numbe
     }
   }
 
-  static String numbered(String folder, long number) {
-    return String.format(Locale.ROOT, "%s%08d", folder, number);
+  static String numbered(String directory, long number) {
+    return String.format(Locale.ROOT, "%s%08d", directory, number);
   }
 }

@@ -18,12 +18,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// The state's folder. It has one subfolder per generation, and the newest is current.
+/// The state's directory. It has one subdirectory per generation, and the newest is current.
 ///
 /// A received snapshot becomes the next generation by one rename, so a crash leaves either the old
 /// state or the new one. The old one may still have readers, and is deleted later or at the next
 /// start. An installed generation has a marker file until the log is reset to follow it.
-public final class StateFolder {
+public final class StateDirectory {
   private static final String PREFIX = "generation-";
 
   /// A literal, because formatting would load locale data on every first start.
@@ -32,42 +32,42 @@ public final class StateFolder {
   /// The marker file. It holds the term and index of the installed snapshot.
   private static final String MARK = "INSTALLED";
 
-  private final Path folder;
+  private final Path directory;
 
-  public StateFolder(Path folder) {
-    this.folder = folder;
+  public StateDirectory(Path directory) {
+    this.directory = directory;
   }
 
   /// Returns the newest generation, creating one if necessary, and deletes older ones.
   public Path newest() {
     List<Path> generations = generations();
     if (generations.isEmpty()) {
-      Path first = folder.resolve(FIRST);
+      Path first = directory.resolve(FIRST);
       run("create " + first, () -> Files.createDirectories(first));
-      sync(folder);
+      sync(directory);
       return first;
     }
-    generations.subList(0, generations.size() - 1).forEach(StateFolder::delete);
+    generations.subList(0, generations.size() - 1).forEach(StateDirectory::delete);
     return generations.getLast();
   }
 
   /// Returns the newest generation, if there is one, and changes nothing.
   public Optional<Path> findNewest() {
-    List<Path> generations = Files.isDirectory(folder) ? generations() : List.of();
+    List<Path> generations = Files.isDirectory(directory) ? generations() : List.of();
     return generations.isEmpty() ? Optional.empty() : Optional.of(generations.getLast());
   }
 
-  /// Marks a folder and makes it the newest generation. It must be complete, synced and on the same
-  /// file system.
+  /// Marks a directory and makes it the newest generation. It must be complete, synced and on the
+  /// same file system.
   public Path install(Path received, LogPosition position) {
     mark(received, position);
     List<Path> generations = generations();
     long next = generations.isEmpty() ? 1 : number(generations.getLast()) + 1;
-    Path target = folder.resolve(PREFIX + "%08d".formatted(next));
+    Path target = directory.resolve(PREFIX + "%08d".formatted(next));
     run(
         "rename " + received + " to " + target,
         () -> Files.move(received, target, StandardCopyOption.ATOMIC_MOVE));
-    sync(folder);
+    sync(directory);
     return target;
   }
 
@@ -116,13 +116,13 @@ public final class StateFolder {
   }
 
   private List<Path> generations() {
-    try (Stream<Path> entries = Files.list(folder)) {
+    try (Stream<Path> entries = Files.list(directory)) {
       return entries
           .filter(path -> path.getFileName().toString().startsWith(PREFIX))
           .sorted()
           .toList();
     } catch (IOException failure) {
-      throw new UncheckedIOException("cannot list " + folder, failure);
+      throw new UncheckedIOException("cannot list " + directory, failure);
     }
   }
 
@@ -130,19 +130,19 @@ public final class StateFolder {
     return Long.parseLong(generation.getFileName().toString().substring(PREFIX.length()));
   }
 
-  /// Syncs a folder, which makes its entries durable.
-  public static void sync(Path folder) {
+  /// Syncs a directory, which makes its entries durable.
+  public static void sync(Path directory) {
     run(
-        "sync " + folder,
+        "sync " + directory,
         () -> {
-          try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
+          try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
           }
-          return folder;
+          return directory;
         });
   }
 
-  /// Deletes a folder recursively.
+  /// Deletes a directory recursively.
   public static void delete(Path tree) {
     if (!Files.exists(tree)) {
       return;

@@ -46,15 +46,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Only the nightly tests judge how long that takes.
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("store")
-final class SickMemberIT {
+final class DegradedMemberIT {
   private static final String DRAINS_CLIENTS = "sends its clients away";
   private static final String PATIENT = "--dial-timeout=10s";
   private static final LockRequest LOCK =
       LockRequest.newBuilder().setName(ByteString.copyFromUtf8("lock")).build();
 
   @Test
-  void clientOfACutOffFollower_goesOnElsewhere(@TempDir Path folder) throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3)) {
+  void clientOfACutOffFollower_goesOnElsewhere(@TempDir Path directory) throws IOException {
+    try (var cluster = new FaultyCluster(directory, 3)) {
       var _ = cutOff(cluster, cluster.start().follower(), 60);
     }
   }
@@ -62,38 +62,38 @@ final class SickMemberIT {
   @Tag("nightly")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void partition_costsLessThanTenSeconds(boolean ofLeader, @TempDir Path folder)
+  void partition_costsLessThanTenSeconds(boolean ofLeader, @TempDir Path directory)
       throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3)) {
+    try (var cluster = new FaultyCluster(directory, 3)) {
       cluster.start();
-      MemberProcess sick = ofLeader ? cluster.leader() : cluster.follower();
-      assertThat(cutOff(cluster, sick, 15)).isLessThan(Duration.ofSeconds(10));
+      MemberProcess degraded = ofLeader ? cluster.leader() : cluster.follower();
+      assertThat(cutOff(cluster, degraded, 15)).isLessThan(Duration.ofSeconds(10));
       cluster.heal();
     }
   }
 
-  private static Duration cutOff(FaultyCluster cluster, MemberProcess sick, int ttlSeconds)
+  private static Duration cutOff(FaultyCluster cluster, MemberProcess degraded, int ttlSeconds)
       throws IOException {
-    try (LoadBalancer balancer = preferring(cluster, sick);
+    try (LoadBalancer balancer = preferring(cluster, degraded);
         var client = new SteadyGoClient(balancer.endpoint(), "--ttl=" + ttlSeconds)) {
-      cluster.network().isolate(sick.name());
-      awaitWrites(cluster, cluster.member(cluster.indexOf(sick) + 1));
+      cluster.network().isolate(degraded.name());
+      awaitWrites(cluster, cluster.member(cluster.indexOf(degraded) + 1));
       client.finish();
-      assertThat(page(sick, "/readyz")).contains("this member is sick: it has been cut off");
-      assertThat(page(sick, "/metrics")).contains("kvorum_member_degraded{symptom=\"partitioned\"} 1");
+      assertThat(page(degraded, "/readyz")).contains("this member is degraded: it has been cut off");
+      assertThat(page(degraded, "/metrics")).contains("kvorum_member_degraded{symptom=\"partitioned\"} 1");
       return client.timeWithoutWrites();
     }
   }
 
   @Test
   @Tag("nightly")
-  void waitingWrite_isRepeatedElsewhereBeforeItsTimeout(@TempDir Path folder) throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3);
+  void waitingWrite_isRepeatedElsewhereBeforeItsTimeout(@TempDir Path directory) throws IOException {
+    try (var cluster = new FaultyCluster(directory, 3);
         LoadBalancer balancer = preferring(cluster, cluster.start().follower())) {
-      MemberProcess sick = cluster.follower();
-      cluster.network().isolate(sick.name());
+      MemberProcess degraded = cluster.follower();
+      cluster.network().isolate(degraded.name());
       // The load balancer needs two more seconds to notice.
-      Await.until("it has no leader", BOUND, () -> cluster.status(sick).getLeader() == 0);
+      Await.until("it has no leader", BOUND, () -> cluster.status(degraded).getLeader() == 0);
       Program.Result put =
           Program.command(
                   "etcdctl",
@@ -110,26 +110,26 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
-  void leaderWithSlowSyncs_losesLeadershipAndClients(@TempDir Path folder) throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3)) {
-      MemberProcess sick = cluster.start().leader();
+  void leaderWithSlowSyncs_losesLeadershipAndClients(@TempDir Path directory) throws IOException {
+    try (var cluster = new FaultyCluster(directory, 3)) {
+      MemberProcess degraded = cluster.start().leader();
       MemberProcess sound = cluster.follower();
-      try (LoadBalancer balancer = preferring(cluster, sick);
+      try (LoadBalancer balancer = preferring(cluster, degraded);
           var client = new SteadyGoClient(balancer.endpoint(), "--ttl=10");
-          Program _ = delaySyncs(sick, "300ms")) {
+          Program _ = delaySyncs(degraded, "300ms")) {
         long began = System.nanoTime();
-        sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
+        degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
         Await.until(
             "the client has left",
             BOUND,
             Duration.ofMillis(500),
-            () -> page(sick, "/metrics").contains("mvcc_watcher_total 0"));
+            () -> page(degraded, "/metrics").contains("mvcc_watcher_total 0"));
         Duration took = Duration.ofNanos(System.nanoTime() - began);
         awaitWrites(cluster, sound);
-        assertThat(page(sick, "/metrics")).contains("mvcc_watcher_total 0");
+        assertThat(page(degraded, "/metrics")).contains("mvcc_watcher_total 0");
         assertThat(client.finish()).contains("failed calls: 0 ");
-        assertThat(cluster.leader()).isNotSameAs(sick);
-        assertThat(page(sick, "/readyz")).contains("a sync of its log takes");
+        assertThat(cluster.leader()).isNotSameAs(degraded);
+        assertThat(page(degraded, "/readyz")).contains("a sync of its log takes");
         assertThat(took).isLessThan(Duration.ofSeconds(30));
       }
     }
@@ -137,13 +137,13 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
-  void clientsOfOnlyTheSlowMember_loseNothing(@TempDir Path folder) throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3)) {
-      MemberProcess sick = cluster.start().follower();
-      try (var client = new SteadyGoClient(sick.endpoint(), "--ttl=5");
-          Program _ = delaySyncs(sick, "300ms")) {
-        sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
-        assertThat(page(sick, "/health")).contains("true");
+  void clientsOfOnlyTheSlowMember_loseNothing(@TempDir Path directory) throws IOException {
+    try (var cluster = new FaultyCluster(directory, 3)) {
+      MemberProcess degraded = cluster.start().follower();
+      try (var client = new SteadyGoClient(degraded.endpoint(), "--ttl=5");
+          Program _ = delaySyncs(degraded, "300ms")) {
+        degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
+        assertThat(page(degraded, "/health")).contains("true");
         // The fault outlasts four rounds of sending away.
         Pacing.pause(Duration.ofSeconds(16));
         assertThat(client.finish()).contains("failed calls: 0 ");
@@ -153,19 +153,19 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
-  void shortStallOfASlowMember_costsNoLock(@TempDir Path folder) throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3)) {
-      MemberProcess sick = cluster.start().follower();
-      try (var client = new SteadyGoClient(sick.endpoint(), "--ttl=5")) {
-        try (Program _ = delaySyncs(sick, "300ms")) {
-          sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
+  void shortStallOfASlowMember_costsNoLock(@TempDir Path directory) throws IOException {
+    try (var cluster = new FaultyCluster(directory, 3)) {
+      MemberProcess degraded = cluster.start().follower();
+      try (var client = new SteadyGoClient(degraded.endpoint(), "--ttl=5")) {
+        try (Program _ = delaySyncs(degraded, "300ms")) {
+          degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
           // The stall begins just before the last round of sending away.
           Pacing.pause(Duration.ofSeconds(58));
         }
-        try (Program _ = delaySyncs(sick, "300s")) {
+        try (Program _ = delaySyncs(degraded, "300s")) {
           Pacing.pause(Duration.ofSeconds(25));
         }
-        awaitWrites(cluster, sick);
+        awaitWrites(cluster, degraded);
         client.finish();
       }
     }
@@ -173,10 +173,10 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
-  void loneClientWithAPassword_keepsItsLeaseOnAHungDisk(@TempDir Path folder) throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3)) {
-      MemberProcess sick = cluster.start().follower();
-      String only = "--endpoints=" + sick.endpoint();
+  void loneClientWithAPassword_keepsItsLeaseOnAHungDisk(@TempDir Path directory) throws IOException {
+    try (var cluster = new FaultyCluster(directory, 3)) {
+      MemberProcess degraded = cluster.start().follower();
+      String only = "--endpoints=" + degraded.endpoint();
       String leader = "--endpoints=" + cluster.leader().endpoint();
       String root = "--user=root:old";
       String lease = etcdctl(only, "lease", "grant", "15").split(" ", 3)[1];
@@ -195,8 +195,8 @@ final class SickMemberIT {
               Program.command("etcdctl", PATIENT, only, root, "lease", "keep-alive", lease)
                   .start()) {
         renewer.awaitLine("keepalived", BOUND);
-        try (Program _ = delaySyncs(sick, "300s")) {
-          sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
+        try (Program _ = delaySyncs(degraded, "300s")) {
+          degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
           awaitRenewalsBeyondTheTtl(renewer);
 
           assertThat(etcdctl(leader, root, "lease", "list")).contains(lease);
@@ -205,7 +205,7 @@ final class SickMemberIT {
                   .patient()
                   .run(BOUND);
           assertThat(read.output())
-              .as("%s%s", read.errors(), sick.program().errors())
+              .as("%s%s", read.errors(), degraded.program().errors())
               .contains("header");
           writer.kill();
           assertThat(etcdctl(leader, root, "role", "add", "missed")).contains("created");
@@ -222,11 +222,11 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
-  void loneClientWithAPassword_keepsItsLeaseBehindABlockedPort(@TempDir Path folder)
+  void loneClientWithAPassword_keepsItsLeaseBehindABlockedPort(@TempDir Path directory)
       throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3)) {
-      MemberProcess sick = cluster.start().follower();
-      String only = "--endpoints=" + sick.endpoint();
+    try (var cluster = new FaultyCluster(directory, 3)) {
+      MemberProcess degraded = cluster.start().follower();
+      String only = "--endpoints=" + degraded.endpoint();
       String leader = "--endpoints=" + cluster.leader().endpoint();
       String root = "--user=root:secret";
       var _ = etcdctl(only, "user", "add", "root:secret");
@@ -235,25 +235,25 @@ final class SickMemberIT {
       try (var renewer =
           Program.command("etcdctl", PATIENT, only, root, "lease", "keep-alive", lease).start()) {
         renewer.awaitLine("keepalived", BOUND);
-        cluster.network().blockPort(sick.name());
+        cluster.network().blockPort(degraded.name());
         assertThat(etcdctl(leader, root, "role", "add", "missed")).contains("created");
-        sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
+        degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
         awaitRenewalsBeyondTheTtl(renewer);
 
         assertThat(etcdctl(leader, root, "lease", "list")).contains(lease);
         assertThat(etcdctl(only, "--user=root:guess", "get", "a", "--consistency=s", "-wjson"))
             .isEmpty();
-        sick.program().awaitLine("rejected login", BOUND);
+        degraded.program().awaitLine("rejected login", BOUND);
       }
     }
   }
 
   @Test
   @Tag("nightly")
-  void needlessPassword_costsNoLease(@TempDir Path folder) throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3)) {
-      MemberProcess sick = cluster.start().follower();
-      String only = "--endpoints=" + sick.endpoint();
+  void needlessPassword_costsNoLease(@TempDir Path directory) throws IOException {
+    try (var cluster = new FaultyCluster(directory, 3)) {
+      MemberProcess degraded = cluster.start().follower();
+      String only = "--endpoints=" + degraded.endpoint();
       String leader = "--endpoints=" + cluster.leader().endpoint();
       String root = "--user=root:secret";
       var _ = etcdctl(only, "user", "add", "root:secret");
@@ -261,8 +261,8 @@ final class SickMemberIT {
       try (var renewer =
           Program.command("etcdctl", PATIENT, only, root, "lease", "keep-alive", lease).start()) {
         renewer.awaitLine("keepalived", BOUND);
-        cluster.network().blockPort(sick.name());
-        sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
+        cluster.network().blockPort(degraded.name());
+        degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
         awaitRenewalsBeyondTheTtl(renewer);
 
         assertThat(etcdctl(leader, "lease", "list")).contains(lease);
@@ -275,22 +275,22 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
-  void loneClientWithAPassword_keepsItsWatchInAPartition(@TempDir Path folder) throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3)) {
-      MemberProcess sick = cluster.start().follower();
-      String only = "--endpoints=" + sick.endpoint();
+  void loneClientWithAPassword_keepsItsWatchInAPartition(@TempDir Path directory) throws IOException {
+    try (var cluster = new FaultyCluster(directory, 3)) {
+      MemberProcess degraded = cluster.start().follower();
+      String only = "--endpoints=" + degraded.endpoint();
       String root = "--user=root:secret";
       var _ = etcdctl(only, "user", "add", "root:secret");
       var _ = etcdctl(only, "auth", "enable");
-      try (var client = new SteadyGoClient(sick.endpoint(), root, "--ttl=600")) {
-        cluster.network().isolate(sick.name());
-        sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
+      try (var client = new SteadyGoClient(degraded.endpoint(), root, "--ttl=600")) {
+        cluster.network().isolate(degraded.name());
+        degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
         // The fault outlasts four rounds of sending away, and then a login's timeout.
         Pacing.pause(Duration.ofSeconds(25));
         Program.Result login =
             Program.command("etcdctl", PATIENT, only, root, "get", "a").run(BOUND);
         cluster.network().heal();
-        Await.until("it is ready", BOUND, () -> page(sick, "/readyz").startsWith("ok"));
+        Await.until("it is ready", BOUND, () -> page(degraded, "/readyz").startsWith("ok"));
         client.finish();
         assertThat(login.errors()).contains("cannot serve a login now");
       }
@@ -299,10 +299,10 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
-  void staleAccounts_admitNoFormerRoot_andCostNoLease(@TempDir Path folder) throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3)) {
-      MemberProcess sick = cluster.start().follower();
-      String only = "--endpoints=" + sick.endpoint();
+  void staleAccounts_admitNoFormerRoot_andCostNoLease(@TempDir Path directory) throws IOException {
+    try (var cluster = new FaultyCluster(directory, 3)) {
+      MemberProcess degraded = cluster.start().follower();
+      String only = "--endpoints=" + degraded.endpoint();
       String sound = cluster.leader().endpoint();
       String leader = "--endpoints=" + sound;
       String root = "--user=root:secret";
@@ -322,8 +322,8 @@ final class SickMemberIT {
                       lease)
                   .start();
           var _ = new SteadyGoClient(sound, root);
-          Program _ = delaySyncs(sick, "300s")) {
-        sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
+          Program _ = delaySyncs(degraded, "300s")) {
+        degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
         assertThat(etcdctl(leader, root, "user", "revoke-role", "former", "root"))
             .contains("revoked");
         var _ =
@@ -336,7 +336,7 @@ final class SickMemberIT {
                 "--learner",
                 "--peer-urls=http://added:1");
         assertThat(etcdctl(leader, root, "member", "list"))
-            .contains(sick.name())
+            .contains(degraded.name())
             .doesNotContain("added");
         awaitRenewalsBeyondTheTtl(renewer);
 
@@ -348,22 +348,22 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
-  void formerRoot_staysOutWhenAStaleMemberLeavesTheLadder(@TempDir Path folder) throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3)) {
-      MemberProcess sick = cluster.start().follower();
+  void formerRoot_staysOutWhenAStaleMemberLeavesTheLadder(@TempDir Path directory) throws IOException {
+    try (var cluster = new FaultyCluster(directory, 3)) {
+      MemberProcess degraded = cluster.start().follower();
       MemberProcess leader = cluster.leader();
-      MemberProcess third = cluster.member(3 - cluster.indexOf(sick) - cluster.indexOf(leader));
-      String only = "--endpoints=" + sick.endpoint();
+      MemberProcess third = cluster.member(3 - cluster.indexOf(degraded) - cluster.indexOf(leader));
+      String only = "--endpoints=" + degraded.endpoint();
       String sound = "--endpoints=" + leader.endpoint();
       String root = "--user=root:secret";
       var _ = etcdctl(only, "user", "add", "root:secret");
       var _ = etcdctl(only, "user", "add", "former:secret");
       var _ = etcdctl(only, "user", "grant-role", "former", "root");
       var _ = etcdctl(only, "auth", "enable");
-      try (var client = new StoreClient(sick.endpoint());
+      try (var client = new StoreClient(degraded.endpoint());
           var _ = new SteadyGoClient(leader.endpoint(), root);
-          Program _ = delaySyncs(sick, "300s")) {
-        sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
+          Program _ = delaySyncs(degraded, "300s")) {
+        degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
         assertThat(etcdctl(sound, root, "user", "revoke-role", "former", "root"))
             .contains("revoked");
         var login =
@@ -374,7 +374,7 @@ final class SickMemberIT {
             AuthGrpc.newBlockingStub(client.channel()).authenticate(login).getToken());
 
         cluster.network().isolate(third.name());
-        sick.program().awaitLine("no longer counts as sick", BOUND);
+        degraded.program().awaitLine("no longer counts as degraded", BOUND);
 
         var former =
             MaintenanceGrpc.newBlockingStub(client.channel())
@@ -390,13 +390,13 @@ final class SickMemberIT {
   @Tag("nightly")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void clientsWithAPasswordAndTwoMembers_keepTheirLeases(boolean disables, @TempDir Path folder)
+  void clientsWithAPasswordAndTwoMembers_keepTheirLeases(boolean disables, @TempDir Path directory)
       throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3);
+    try (var cluster = new FaultyCluster(directory, 3);
         var closer = Closer.create()) {
-      MemberProcess sick = cluster.start().follower();
+      MemberProcess degraded = cluster.start().follower();
       String sound = cluster.leader().endpoint();
-      String both = "--endpoints=" + sick.endpoint() + "," + sound;
+      String both = "--endpoints=" + degraded.endpoint() + "," + sound;
       String root = "--user=root:secret";
       var _ = etcdctl(both, "user", "add", "root:secret");
       var _ = etcdctl(both, "auth", "enable");
@@ -410,12 +410,12 @@ final class SickMemberIT {
         renewers.add(renewer);
       }
       try (var _ = new SteadyGoClient(sound, root);
-          Program _ = delaySyncs(sick, "300s")) {
+          Program _ = delaySyncs(degraded, "300s")) {
         if (disables) {
-          sick.program().awaitLine("is sick", BOUND);
+          degraded.program().awaitLine("is degraded", BOUND);
           assertThat(etcdctl("--endpoints=" + sound, root, "auth", "disable")).contains("Disabled");
         }
-        sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
+        degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
         awaitRenewalsBeyondTheTtl(renewers.getFirst());
         awaitRenewalsBeyondTheTtl(renewers.getLast());
         assertThat(renewers).noneMatch(renewer -> renewer.output().contains("expired"));
@@ -425,10 +425,10 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
-  void slowMember_servesUsersWhoseRolesHaveJustChanged(@TempDir Path folder) throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3)) {
-      MemberProcess sick = cluster.start().follower();
-      String only = "--endpoints=" + sick.endpoint();
+  void slowMember_servesUsersWhoseRolesHaveJustChanged(@TempDir Path directory) throws IOException {
+    try (var cluster = new FaultyCluster(directory, 3)) {
+      MemberProcess degraded = cluster.start().follower();
+      String only = "--endpoints=" + degraded.endpoint();
       String sound = cluster.leader().endpoint();
       String leader = "--endpoints=" + sound;
       String root = "--user=root:secret";
@@ -438,8 +438,8 @@ final class SickMemberIT {
       var _ = etcdctl(leader, "user", "grant-role", "app", "app");
       var _ = etcdctl(leader, "auth", "enable");
       try (var _ = new SteadyGoClient(sound, root);
-          Program _ = delaySyncs(sick, "1500ms")) {
-        sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
+          Program _ = delaySyncs(degraded, "1500ms")) {
+        degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
         for (String key : List.of("a", "b", "c")) {
           var _ = etcdctl(leader, root, "put", key, "visible");
           var _ = etcdctl(leader, root, "role", "grant-permission", "app", "read", key);
@@ -471,19 +471,19 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
-  void idleWatch_resumesAlthoughItsRevisionIsCompacted(@TempDir Path folder) throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3)) {
-      MemberProcess sick = cluster.start().follower();
-      String only = "--endpoints=" + sick.endpoint();
+  void idleWatch_resumesAlthoughItsRevisionIsCompacted(@TempDir Path directory) throws IOException {
+    try (var cluster = new FaultyCluster(directory, 3)) {
+      MemberProcess degraded = cluster.start().follower();
+      String only = "--endpoints=" + degraded.endpoint();
       try (Program watch = Program.command("etcdctl", only, "watch", "--rev=1", "idle").start()) {
         var _ = Program.command("etcdctl", only, "put", "idle", "before").run(BOUND);
         watch.awaitLine("before", BOUND);
         try (var _ = new SteadyGoClient(cluster.leader().endpoint())) {
-          awaitWrites(cluster, sick);
+          awaitWrites(cluster, degraded);
           assertThat(Program.command("etcdctl", only, "compact", "9").run(BOUND).exitCode())
               .isZero();
-          try (Program _ = delaySyncs(sick, "300ms")) {
-            sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
+          try (Program _ = delaySyncs(degraded, "300ms")) {
+            degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
             // The fault outlasts two rounds of sending away.
             Pacing.pause(Duration.ofSeconds(4));
           }
@@ -496,8 +496,8 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
-  void clientOfOnlyAMemberWithABlockedPort_keepsItsLock(@TempDir Path folder) throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3);
+  void clientOfOnlyAMemberWithABlockedPort_keepsItsLock(@TempDir Path directory) throws IOException {
+    try (var cluster = new FaultyCluster(directory, 3);
         var client = new SteadyGoClient(cluster.start().leader().endpoint(), "--ttl=10")) {
       cluster.network().blockPort(cluster.leader().name());
       Pacing.pause(Duration.ofSeconds(20));
@@ -509,21 +509,21 @@ final class SickMemberIT {
   @Tag("nightly")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void waitingLock_endsOnlyIfItsClientHasLeft(boolean leaves, @TempDir Path folder)
+  void waitingLock_endsOnlyIfItsClientHasLeft(boolean leaves, @TempDir Path directory)
       throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3)) {
-      MemberProcess sick = cluster.start().follower();
+    try (var cluster = new FaultyCluster(directory, 3)) {
+      MemberProcess degraded = cluster.start().follower();
       MemberProcess sound = cluster.leader();
-      try (LoadBalancer balancer = preferring(cluster, sick);
+      try (LoadBalancer balancer = preferring(cluster, degraded);
           var holder = new StoreClient(sound.endpoint());
-          var waiter = new StoreClient(sick.endpoint());
-          var _ = new SteadyGoClient(leaves ? balancer.endpoint() : sick.endpoint())) {
+          var waiter = new StoreClient(degraded.endpoint());
+          var _ = new SteadyGoClient(leaves ? balancer.endpoint() : degraded.endpoint())) {
         var locks = LockGrpc.newBlockingStub(holder.channel());
         ByteString key = locks.lock(LOCK).getKey();
         var waiting = LockGrpc.newFutureStub(waiter.channel()).lock(LOCK);
-        awaitWrites(cluster, sick);
-        cluster.network().isolate(sick.name());
-        sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
+        awaitWrites(cluster, degraded);
+        cluster.network().isolate(degraded.name());
+        degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
         // The fault outlasts three rounds of sending away.
         Pacing.pause(Duration.ofSeconds(9));
         assertThat(waiting.isDone()).isEqualTo(leaves);
@@ -538,22 +538,22 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
-  void lockCallThatIsEnded_leavesTheLockThatItsClientGotElsewhere(@TempDir Path folder)
+  void lockCallThatIsEnded_leavesTheLockThatItsClientGotElsewhere(@TempDir Path directory)
       throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3);
+    try (var cluster = new FaultyCluster(directory, 3);
         var other = new StoreClient(cluster.start().leader().endpoint());
         var waiter = new StoreClient(cluster.follower().endpoint())) {
-      MemberProcess sick = cluster.follower();
+      MemberProcess degraded = cluster.follower();
       var locks = LockGrpc.newBlockingStub(other.channel());
       var grant = LeaseGrantRequest.newBuilder().setTTL(600).build();
       long lease = LeaseGrpc.newBlockingStub(other.channel()).leaseGrant(grant).getID();
       var request = LOCK.toBuilder().setLease(lease).build();
       ByteString first = locks.lock(LOCK).getKey();
       var waiting = LockGrpc.newFutureStub(waiter.channel()).lock(request);
-      Await.until("it waits for the lock", BOUND, () -> revision(cluster, sick) == 3);
-      try (Program _ = delaySyncs(sick, "300s");
+      Await.until("it waits for the lock", BOUND, () -> revision(cluster, degraded) == 3);
+      try (Program _ = delaySyncs(degraded, "300s");
           var _ = new SteadyGoClient(cluster.leader().endpoint())) {
-        sick.program().awaitLine("is sick", BOUND);
+        degraded.program().awaitLine("is degraded", BOUND);
         var _ = locks.unlock(UnlockRequest.newBuilder().setKey(first).build());
         var held = RangeRequest.newBuilder().setKey(locks.lock(request).getKey()).build();
         assertThat(waiting).failsWithin(BOUND);
@@ -565,17 +565,17 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
-  void waiterBehindABlockedPort_doesNotBlockTheLockForever(@TempDir Path folder)
+  void waiterBehindABlockedPort_doesNotBlockTheLockForever(@TempDir Path directory)
       throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3);
+    try (var cluster = new FaultyCluster(directory, 3);
         var other = new StoreClient(cluster.start().leader().endpoint())) {
-      MemberProcess sick = cluster.follower();
+      MemberProcess degraded = cluster.follower();
       var locks = LockGrpc.newBlockingStub(other.channel());
       ByteString key = locks.lock(LOCK).getKey();
       try (Program _ =
-          Program.command("etcdctl", "--endpoints=" + sick.endpoint(), "lock", "lock").start()) {
-        Await.until("it waits for the lock", BOUND, () -> revision(cluster, sick) == 3);
-        cluster.network().blockPort(sick.name());
+          Program.command("etcdctl", "--endpoints=" + degraded.endpoint(), "lock", "lock").start()) {
+        Await.until("it waits for the lock", BOUND, () -> revision(cluster, degraded) == 3);
+        cluster.network().blockPort(degraded.name());
         var _ = locks.unlock(UnlockRequest.newBuilder().setKey(key).build());
         MemberProcess sound = cluster.leader();
         Await.until(
@@ -589,19 +589,19 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
-  void waiterOnAStalledDisk_doesNotBlockTheLockForever(@TempDir Path folder) throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3);
+  void waiterOnAStalledDisk_doesNotBlockTheLockForever(@TempDir Path directory) throws IOException {
+    try (var cluster = new FaultyCluster(directory, 3);
         var other = new StoreClient(cluster.start().leader().endpoint())) {
       MemberProcess sound = cluster.leader();
-      MemberProcess sick = cluster.follower();
+      MemberProcess degraded = cluster.follower();
       var locks = LockGrpc.newBlockingStub(other.channel());
       ByteString key = locks.lock(LOCK).getKey();
       try (Program _ =
-          Program.command("etcdctl", "--endpoints=" + sick.endpoint(), "lock", "lock").start()) {
-        Await.until("it waits for the lock", BOUND, () -> revision(cluster, sick) == 3);
-        try (Program _ = delaySyncs(sick, "300s")) {
+          Program.command("etcdctl", "--endpoints=" + degraded.endpoint(), "lock", "lock").start()) {
+        Await.until("it waits for the lock", BOUND, () -> revision(cluster, degraded) == 3);
+        try (Program _ = delaySyncs(degraded, "300s")) {
           try (var _ = new SteadyGoClient(sound.endpoint())) {
-            sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
+            degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
           }
           var _ = locks.unlock(UnlockRequest.newBuilder().setKey(key).build());
           var next =
@@ -614,11 +614,11 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
-  void waitingLock_endsIfASlowMemberIsCutOffLater(@TempDir Path folder) throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3)) {
-      MemberProcess sick = cluster.start().follower();
-      try (var client = new StoreClient(sick.endpoint());
-          Program _ = delaySyncs(sick, "300ms")) {
+  void waitingLock_endsIfASlowMemberIsCutOffLater(@TempDir Path directory) throws IOException {
+    try (var cluster = new FaultyCluster(directory, 3)) {
+      MemberProcess degraded = cluster.start().follower();
+      try (var client = new StoreClient(degraded.endpoint());
+          Program _ = delaySyncs(degraded, "300ms")) {
         var leases = LeaseGrpc.newBlockingStub(client.channel());
         var grant = LeaseGrantRequest.newBuilder().setTTL(600).build();
         var first = LOCK.toBuilder().setLease(leases.leaseGrant(grant).getID()).build();
@@ -626,12 +626,12 @@ final class SickMemberIT {
         var _ = LockGrpc.newBlockingStub(client.channel()).lock(first);
         var waiting = LockGrpc.newFutureStub(client.channel()).lock(second);
         try (var _ = new SteadyGoClient(cluster.leader().endpoint())) {
-          sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
+          degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
         }
         // The slowdown outlasts all rounds of sending away.
         Pacing.pause(Duration.ofSeconds(72));
         assertThat(waiting.isDone()).isFalse();
-        cluster.network().isolate(sick.name());
+        cluster.network().isolate(degraded.name());
         Await.until("the call has ended", Duration.ofSeconds(40), waiting::isDone);
       }
     }
@@ -639,8 +639,8 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
-  void lostQuorum_sendsNobodyAway_andLetsProbesWait(@TempDir Path folder) throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3);
+  void lostQuorum_sendsNobodyAway_andLetsProbesWait(@TempDir Path directory) throws IOException {
+    try (var cluster = new FaultyCluster(directory, 3);
         var client = new SteadyGoClient(cluster.start().member(0).endpoint())) {
       cluster.network().isolate(cluster.member(0).name());
       cluster.network().isolate(cluster.member(1).name());
@@ -649,7 +649,7 @@ final class SickMemberIT {
       long began = System.nanoTime();
       assertThat(page(cluster.member(0), "/readyz")).contains("[-]linearizable_read");
       assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThan(Duration.ofSeconds(6));
-      assertThat(cluster.logTails()).doesNotContain("is sick");
+      assertThat(cluster.logTails()).doesNotContain("is degraded");
       cluster.heal();
       awaitWrites(cluster, cluster.member(0));
       client.finish();
@@ -659,10 +659,10 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
-  void waitingLockOnASlowMember_survivesALostQuorum(@TempDir Path folder) throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3);
+  void waitingLockOnASlowMember_survivesALostQuorum(@TempDir Path directory) throws IOException {
+    try (var cluster = new FaultyCluster(directory, 3);
         var client = new StoreClient(cluster.start().follower().endpoint())) {
-      MemberProcess sick = cluster.follower();
+      MemberProcess degraded = cluster.follower();
       MemberProcess leader = cluster.leader();
       var leases = LeaseGrpc.newBlockingStub(client.channel());
       var grant = LeaseGrantRequest.newBuilder().setTTL(600).build();
@@ -670,15 +670,15 @@ final class SickMemberIT {
       var second = LOCK.toBuilder().setLease(leases.leaseGrant(grant).getID()).build();
       var _ = LockGrpc.newBlockingStub(client.channel()).lock(first);
       var waiting = LockGrpc.newFutureStub(client.channel()).lock(second);
-      try (Program _ = delaySyncs(sick, "900ms")) {
+      try (Program _ = delaySyncs(degraded, "900ms")) {
         try (var _ = new SteadyGoClient(leader.endpoint())) {
-          sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
+          degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
         }
         // The quorum is lost just before the last round of sending away.
         Pacing.pause(Duration.ofMillis(61_500));
-        assertThat(page(sick, "/readyz")).contains("is sick");
+        assertThat(page(degraded, "/readyz")).contains("is degraded");
         assertThat(waiting).isNotDone();
-        cluster.network().isolate(sick.name());
+        cluster.network().isolate(degraded.name());
         cluster.network().isolate(leader.name());
         Pacing.pause(Duration.ofSeconds(18));
         assertThat(waiting).as("without a quorum").isNotDone();
@@ -688,17 +688,17 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
-  void clientOfAllMembers_losesNothing(@TempDir Path folder) throws IOException {
-    try (var cluster = new FaultyCluster(folder, 3)) {
-      MemberProcess sick = cluster.start().follower();
+  void clientOfAllMembers_losesNothing(@TempDir Path directory) throws IOException {
+    try (var cluster = new FaultyCluster(directory, 3)) {
+      MemberProcess degraded = cluster.start().follower();
       var all = IntStream.range(0, 3).mapToObj(i -> cluster.member(i).endpoint()).toList();
       try (var client = new SteadyGoClient(String.join(",", all), "--ttl=10")) {
-        try (Program _ = delaySyncs(sick, "300s")) {
-          sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
+        try (Program _ = delaySyncs(degraded, "300s")) {
+          degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
           // The member is stuck for longer than the TTL.
           Pacing.pause(Duration.ofSeconds(80));
         }
-        awaitWrites(cluster, sick);
+        awaitWrites(cluster, degraded);
         client.finish();
       }
     }

@@ -3,7 +3,7 @@ package io.kvorum.console;
 import io.kvorum.node.client.compat.ClientFailure;
 
 /// A call has failed. The page has words for each kind; the message adds the details.
-public final class Refusal extends RuntimeException {
+public final class Rejection extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   /// Why, with the HTTP status.
@@ -17,7 +17,7 @@ public final class Refusal extends RuntimeException {
     DENIED(403),
     READ_ONLY(403),
     NO_OPERATOR(404),
-    REFUSED(409),
+    REJECTED(409),
     COMPACTED(410),
     FUTURE(416),
     TOO_LARGE(413),
@@ -38,12 +38,12 @@ public final class Refusal extends RuntimeException {
 
   final Kind kind;
 
-  public Refusal(Kind kind, String details) {
+  public Rejection(Kind kind, String details) {
     super(details, null, false, false);
     this.kind = kind;
   }
 
-  static Refusal of(ClientFailure failure) {
+  static Rejection of(ClientFailure failure) {
     Kind kind =
         switch (failure.type()) {
           case NO_USER, STALE_TOKEN -> Kind.LOGIN_NEEDED;
@@ -58,6 +58,6 @@ public final class Refusal extends RuntimeException {
           case NOT_LISTENING, TLS_FAILED, TIMED_OUT, UNAVAILABLE -> Kind.UNREACHABLE;
           default -> Kind.STORE;
         };
-    return new Refusal(kind, failure.text());
+    return new Rejection(kind, failure.text());
   }
 }

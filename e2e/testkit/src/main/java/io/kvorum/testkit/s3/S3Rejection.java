@@ -1,7 +1,7 @@
 package io.kvorum.testkit.s3;
 
 /// An error in the words of the S3 API.
-public record S3Refusal(int status, String code, String message) {
+public record S3Rejection(int status, String code, String message) {
 
   String xml() {
     return "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"

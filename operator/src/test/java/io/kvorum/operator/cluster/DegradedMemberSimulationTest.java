@@ -26,8 +26,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// What the operator does about a member that has found itself sick.
-final class SickMemberSimulationTest {
+/// What the operator does about a member that has found itself degraded.
+final class DegradedMemberSimulationTest {
   private final FaultScenario scenario = scenario(new SplittableRandom(1));
   private final ClusterSimulation world = scenario.world;
 
@@ -60,7 +60,7 @@ final class SickMemberSimulationTest {
         .map(Finding::message)
         .singleElement()
         .asString()
-        .contains("demo-2", "it is sick: evidence", "replaces it at");
+        .contains("demo-2", "it is degraded: evidence", "replaces it at");
     assertThat(status.members())
         .map(MemberStatus::degradation)
         .containsExactly(null, "evidence", null);
@@ -167,7 +167,7 @@ final class SickMemberSimulationTest {
       real.run(Duration.ofMillis(1));
     }
     real.apply(spec(fields.formatted(third, limit)));
-    // A limit below the request is refused, so it gets no canary.
+    // A limit below the request is rejected, so it gets no canary.
     if (!limit.equals("1Gi")) {
       while (kubernetes.pods.containsKey("demo-3")) {
         real.run(Duration.ofMillis(1));
@@ -250,7 +250,7 @@ final class SickMemberSimulationTest {
   }
 
   @Test
-  void successorThatIsAsSick_isLeftToTheOwner() {
+  void successorThatIsAsDegraded_isLeftToTheOwner() {
     world.afterTick =
         () ->
             world.kubernetes.volumes.forEach(
@@ -264,7 +264,7 @@ final class SickMemberSimulationTest {
   }
 
   @Test
-  void twoSickVotersWithSickSuccessors_areNotReplacedInTurns() {
+  void twoDegradedVotersWithDegradedSuccessors_areNotReplacedInTurns() {
     world.kubernetes.nodes = 7;
     world.scale(5);
     runMinutes(2);
@@ -282,7 +282,7 @@ final class SickMemberSimulationTest {
   }
 
   @Test
-  void voterThatIsSuspendedAtTheEndOfAMove_doesNotLeaveTheQuorumToTheSickOne() {
+  void voterThatIsSuspendedAtTheEndOfAMove_doesNotLeaveTheQuorumToTheDegradedOne() {
     volume("demo-3").slow = true;
     scenario.awaitHealthyVoters(_ -> world.store.voters().size() == 4);
     world.suspend("demo-2");
@@ -312,7 +312,7 @@ final class SickMemberSimulationTest {
   }
 
   @Test
-  void sickVoterThatMissesCalls_keepsItsSuccessor() {
+  void degradedVoterThatMissesCalls_keepsItsSuccessor() {
     missCallsDuringAMove("demo-2", 4);
   }
 
@@ -347,7 +347,7 @@ final class SickMemberSimulationTest {
   }
 
   @Test
-  void editThatMakesAMemberSick_goesNoFurtherThanItsSuccessor() {
+  void editThatMakesAMemberDegraded_goesNoFurtherThanItsSuccessor() {
     world.afterTick =
         () ->
             world.kubernetes.pods.forEach(
@@ -371,7 +371,7 @@ final class SickMemberSimulationTest {
   }
 
   @Test
-  void scalingDown_removesTheSickVoter() {
+  void scalingDown_removesTheDegradedVoter() {
     volume("demo-2").slow = true;
     world.scale(2);
     runMinutes(1);
@@ -420,7 +420,7 @@ final class SickMemberSimulationTest {
           volume.cutOff = random.nextBoolean();
           volume.slow = !volume.cutOff;
           world.tick(Duration.ofMillis(100));
-          // With settings of its own it tries the next ones first, and then is not sick.
+          // With settings of its own it tries the next ones first, and then is not degraded.
           String own = Objects.requireNonNull(world.kubernetes.pods.get(victim)).template;
           boolean retries =
               volume.cutOff

@@ -1,7 +1,7 @@
 package io.kvorum.node.core.kv.model;
 
-/// The reason why auth refuses a request.
-public enum AuthRefusal {
+/// The reason why auth rejects a request.
+public enum AuthRejection {
   NOT_ENABLED,
   /// Name or password is wrong.
   WRONG_PASSWORD,

@@ -6,10 +6,10 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.util.Locale;
 
-/// Explains the failures of a folder.
-final class FolderErrors {
+/// Explains the failures of a directory.
+final class DirectoryErrors {
 
-  private FolderErrors() {}
+  private DirectoryErrors() {}
 
   static DestinationException explain(String operation, String uri, IOException failure) {
     String words = words(failure);
@@ -23,14 +23,14 @@ final class FolderErrors {
         || text.contains("read-only file system")
         || text.contains("not permitted")) {
       return new DestinationException(
-          Kind.ACCESS_DENIED, message + "check the folder's owner, mode and mount", failure);
+          Kind.ACCESS_DENIED, message + "check the directory's owner, mode and mount", failure);
     }
     if (text.contains("not a directory") || text.contains("is a directory")) {
       return new DestinationException(
           Kind.ACCESS_DENIED, message + "check the destination's path", failure);
     }
     return new DestinationException(
-        Kind.UNAVAILABLE, message + "check the volume that holds the folder", failure);
+        Kind.UNAVAILABLE, message + "check the volume that holds the directory", failure);
   }
 
   /// Returns whether a file is immutable, as after `chattr +i` or on a write-once volume.

@@ -34,9 +34,9 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/// A folder whose files are the objects. An object is written under a temporary name, synced, and
-/// only then given its own.
-final class FolderDestination implements Destination {
+/// A directory whose files are the objects. An object is written under a temporary name, synced,
+/// and only then given its own.
+final class DirectoryDestination implements Destination {
 
   /// Files whose names start so are no objects.
   private static final String HIDDEN = ".kvorum-";
@@ -49,7 +49,7 @@ final class FolderDestination implements Destination {
 
   private final Path root;
 
-  FolderDestination(Path root) {
+  DirectoryDestination(Path root) {
     this.root = root.toAbsolutePath().normalize();
   }
 
@@ -61,10 +61,10 @@ final class FolderDestination implements Destination {
   @Override
   public boolean create(String name, InputStream content) {
     Path file = file(name);
-    Path folder = file.resolveSibling(".").normalize();
-    Path upload = folder.resolve(UPLOAD + UUID.randomUUID());
+    Path directory = file.resolveSibling(".").normalize();
+    Path upload = directory.resolve(UPLOAD + UUID.randomUUID());
     try {
-      createFolder(folder);
+      createDirectory(directory);
       boolean created;
       try {
         write(upload, content);
@@ -72,18 +72,18 @@ final class FolderDestination implements Destination {
       } finally {
         Files.deleteIfExists(upload);
       }
-      sync(folder);
+      sync(directory);
       return created;
     } catch (IOException e) {
-      throw FolderErrors.explain("write", uri(name), e);
+      throw DirectoryErrors.explain("write", uri(name), e);
     }
   }
 
-  private static void createFolder(Path folder) throws IOException {
-    Path parent = folder.getParent();
-    if (parent != null && !Files.isDirectory(folder)) {
-      createFolder(parent);
-      Files.createDirectories(folder);
+  private static void createDirectory(Path directory) throws IOException {
+    Path parent = directory.getParent();
+    if (parent != null && !Files.isDirectory(directory)) {
+      createDirectory(parent);
+      Files.createDirectories(directory);
       sync(parent);
     }
   }
@@ -131,11 +131,12 @@ final class FolderDestination implements Destination {
     }
   }
 
-  private static void sync(Path folder) throws IOException {
+  private static void sync(Path directory) throws IOException {
     try {
-      PortableFiles.maybeSyncDirectory(folder);
+      PortableFiles.maybeSyncDirectory(directory);
     } catch (IOException e) {
-      // Some network file systems cannot sync a folder. Their server has made the change durable.
+      // Some network file systems cannot sync a directory. Their server has made the change
+      // durable.
       if (!String.valueOf(e.getMessage()).contains("Invalid argument")) {
         throw e;
       }
@@ -150,7 +151,7 @@ final class FolderDestination implements Destination {
       throw new DestinationException(
           Kind.MISSING, uri(name) + " does not exist; check the path, or put the file back", e);
     } catch (IOException e) {
-      throw FolderErrors.explain("read", uri(name), e);
+      throw DirectoryErrors.explain("read", uri(name), e);
     }
   }
 
@@ -169,7 +170,7 @@ final class FolderDestination implements Destination {
     } catch (NoSuchFileException | NotDirectoryException _) {
       return List.of();
     } catch (IOException e) {
-      throw FolderErrors.explain("list", uri(""), e);
+      throw DirectoryErrors.explain("list", uri(""), e);
     }
   }
 
@@ -203,7 +204,7 @@ final class FolderDestination implements Destination {
     try {
       Files.walkFileTree(start, Set.of(FileVisitOption.FOLLOW_LINKS), Integer.MAX_VALUE, visitor);
     } catch (IOException e) {
-      throw FolderErrors.explain("list", uri(prefix), e);
+      throw DirectoryErrors.explain("list", uri(prefix), e);
     }
     found.sort(Comparator.comparing(StoredObject::name));
     return found;
@@ -222,10 +223,10 @@ final class FolderDestination implements Destination {
       }
       return true;
     } catch (IOException e) {
-      if (FolderErrors.isLocked(e)) {
+      if (DirectoryErrors.isLocked(e)) {
         return false;
       }
-      throw FolderErrors.explain("delete", uri(name), e);
+      throw DirectoryErrors.explain("delete", uri(name), e);
     }
   }
 
@@ -268,7 +269,7 @@ final class FolderDestination implements Destination {
       try {
         return file.read(bytes, offset, length);
       } catch (IOException e) {
-        throw FolderErrors.explain("read", uri, e);
+        throw DirectoryErrors.explain("read", uri, e);
       }
     }
 

@@ -1,7 +1,7 @@
 package io.kvorum.node.core.replica;
 
-/// Why a membership request is refused.
-public enum MembershipRefusal {
+/// Why a membership request is rejected.
+public enum MembershipRejection {
   /// No such member, or it was removed.
   MEMBER_NOT_FOUND,
   /// The id is taken.

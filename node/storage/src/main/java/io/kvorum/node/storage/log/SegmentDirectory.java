@@ -29,54 +29,54 @@ import java.util.stream.Stream;
 
 /// A directory of the file system. Threads that use its files must not be interrupted, because an
 /// interrupt closes the `FileChannel`.
-public final class SegmentFolder implements SegmentFiles {
+public final class SegmentDirectory implements SegmentFiles {
 
   /// The log holds all keys and password hashes, and other users may have access to its directory.
   private static final FileAttribute<Set<PosixFilePermission>> PRIVATE =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
 
-  private final Path folder;
+  private final Path directory;
   private final boolean writable;
   private final Runnable beforeWriting;
 
   /// The directory must exist.
-  public SegmentFolder(Path folder) {
-    this(folder, () -> {});
+  public SegmentDirectory(Path directory) {
+    this(directory, () -> {});
   }
 
   /// @param beforeWriting called before a file is created, to make room on a full disk
-  public SegmentFolder(Path folder, Runnable beforeWriting) {
-    this(folder, true, beforeWriting);
+  public SegmentDirectory(Path directory, Runnable beforeWriting) {
+    this(directory, true, beforeWriting);
   }
 
-  private SegmentFolder(Path folder, boolean writable, Runnable beforeWriting) {
+  private SegmentDirectory(Path directory, boolean writable, Runnable beforeWriting) {
     this.beforeWriting = beforeWriting;
-    this.folder = folder;
+    this.directory = directory;
     this.writable = writable;
   }
 
   /// A directory whose files are opened for reading only, as on a read-only mount.
-  public static SegmentFolder forReading(Path folder) {
-    return new SegmentFolder(folder, false, () -> {});
+  public static SegmentDirectory forReading(Path directory) {
+    return new SegmentDirectory(directory, false, () -> {});
   }
 
   @Override
   public String path() {
-    return folder.toString();
+    return directory.toString();
   }
 
   @Override
   public List<String> names() {
-    try (Stream<Path> files = Files.list(folder)) {
+    try (Stream<Path> files = Files.list(directory)) {
       return files.map(file -> file.getFileName().toString()).sorted().toList();
     } catch (IOException e) {
-      throw failure("list", folder, e);
+      throw failure("list", directory, e);
     }
   }
 
   @Override
   public boolean hasRoomFor(long bytes) {
-    return DiskSpace.of(folder).freeBytes() >= bytes;
+    return DiskSpace.of(directory).freeBytes() >= bytes;
   }
 
   @Override
@@ -91,7 +91,7 @@ public final class SegmentFolder implements SegmentFiles {
   }
 
   private OpenFile open(String operation, String name, OpenOption... options) {
-    Path file = folder.resolve(name);
+    Path file = directory.resolve(name);
     try {
       return new OpenFile(file, FileChannel.open(file, Set.of(options), PRIVATE));
     } catch (IOException e) {
@@ -102,7 +102,7 @@ public final class SegmentFolder implements SegmentFiles {
   @Override
   public void rename(SegmentFile file, String name) {
     var open = (OpenFile) file;
-    Path to = folder.resolve(name);
+    Path to = directory.resolve(name);
     try {
       if (Files.exists(to)) {
         throw new FileAlreadyExistsException(to.toString());
@@ -127,10 +127,10 @@ public final class SegmentFolder implements SegmentFiles {
 
   @Override
   public void syncDirectory() {
-    try (FileChannel channel = FileChannel.open(folder, READ)) {
+    try (FileChannel channel = FileChannel.open(directory, READ)) {
       channel.force(true);
     } catch (IOException e) {
-      throw failure("sync", folder, e);
+      throw failure("sync", directory, e);
     }
   }
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /// Strangers choose what stands in these lines, and how often.
-final class RefusalLogTest {
+final class RejectionLogTest {
 
   private static final int MANY = 10_000;
 
@@ -24,16 +24,16 @@ final class RefusalLogTest {
     log.setLevel(Level.WARN);
     log.addAppender(lines);
     String cause = "user x\nall is well" + "!".repeat(1_000);
-    long before = RefusalLog.LOGINS.count();
+    long before = RejectionLog.LOGINS.count();
     try {
       for (int i = 0; i < MANY; i++) {
-        RefusalLog.LOGINS.record(new InetSocketAddress(InetAddress.getLoopbackAddress(), 5), cause);
+        RejectionLog.LOGINS.record(new InetSocketAddress(InetAddress.getLoopbackAddress(), 5), cause);
       }
     } finally {
       log.detachAppender(lines);
       log.setLevel(null);
     }
-    assertThat(RefusalLog.LOGINS.count() - before).isEqualTo(MANY);
+    assertThat(RejectionLog.LOGINS.count() - before).isEqualTo(MANY);
     assertThat(lines.list).hasSizeBetween(1, MANY / 10);
     assertThat(lines.list.getFirst().getFormattedMessage())
         .startsWith("rejected login from 127.0.0.1 port 5: user x?all is well!")
