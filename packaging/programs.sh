@@ -9,7 +9,7 @@ node_flags=(
   # On few cores, this collector is fast enough and needs the least memory.
   -XX:+UseSerialGC -Xss512k
   -XX:MaxInlineLevel=9 -XX:FreqInlineSize=120 -XX:InlineSmallCode=1000
-  # C1 compiles a method that the start-up cache knows after 256 calls, which most start-up code never reaches.
+  # C1 compiles a method that the AOT cache knows after 256 calls, which most start-up code never reaches.
   -XX:+UnlockDiagnosticVMOptions -XX:Tier0InvokeNotifyFreqLog=8
   # After 2,000 calls C2 compiles it with the cache's profile. Often the JVM cannot use that, and profiles it for 1,000 more.
   # Higher numbers would leave a single client with slow code for minutes, because much of it runs once per batch.
@@ -50,7 +50,7 @@ maven_flags=(--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UN
 
 # java_arguments DIRECTORY PROGRAM [JVM FLAG...]: sets `arguments` to the JVM's arguments for a program.
 #
-# The directory holds lib/ with jars and native libraries, PROGRAM.classpath, and the start-up cache PROGRAM.aot. A JVM ignores a
+# The directory holds lib/ with jars and native libraries, PROGRAM.classpath, and the AOT cache PROGRAM.aot. A JVM ignores a
 # cache that does not match it.
 java_arguments() {
   local directory=$1 name=$2 classpath cache=()

@@ -1,4 +1,4 @@
-# Creates the start-up caches (the JVM's AOT caches) for a directory of programs. Sourced by the launcher and the image build.
+# Creates the JVM's AOT caches for a directory of programs. Sourced by the launcher and the image build.
 #
 # A cache holds the loaded classes and the method profiles of one training run. Code that the run never executed starts slowly
 # everywhere. So the run does what members do: it bootstraps a cluster, uses TLS with its peer and its clients, follows and
@@ -32,7 +32,7 @@ train() {
   trap 'kill -KILL "${pids[@]}" 2>/dev/null || :; rm -rf "$directory"' EXIT
   trap 'exit 130' INT
   net=127.$((RANDOM % 200 + 20)).$((RANDOM % 250 + 1))
-  printf 'kvorum: creating the start-up caches of node and ctl\n' >&2
+  printf 'kvorum: creating the AOT caches of node and ctl\n' >&2
   training_member 1 "${learning_flags[@]}" -XX:AOTCacheOutput="$directory/node.aot" -Dkvorum.jvm-ends=true
   training_member 2 -XX:TieredStopAtLevel=1
   # On a busy machine a request may fail. It still trains the same code.
@@ -48,7 +48,7 @@ train() {
     if [ -n "$works" ] && [ -s "$directory/$name.aot" ]; then
       mv "$directory/$name.aot" "$programs/$name.aot"
     else
-      printf 'kvorum: cannot create the start-up cache of %s: %s\n' "$name" "$(tail -qn 1 "$directory"/log* | tail -n 1)" >&2
+      printf 'kvorum: cannot create the AOT cache of %s: %s\n' "$name" "$(tail -qn 1 "$directory"/log* | tail -n 1)" >&2
     fi
   done
   rm -rf "$directory"
@@ -152,13 +152,13 @@ load() {
 train_kubernetes() {
   local programs=$1 name=$2 words=("${@:3}") directory
   directory=$(mktemp -d)
-  printf 'kvorum: creating the start-up cache of %s\n' $name >&2
+  printf 'kvorum: creating the AOT cache of %s\n' $name >&2
   printf '%s\n' 'clusters: [{name: none, cluster: {server: "https://127.0.0.1:1"}}]' \
     'contexts: [{name: none, context: {cluster: none}}]' 'current-context: none' >"$directory/kubeconfig"
   rm -f "$programs/$name.aot"
   (KUBECONFIG=$directory/kubeconfig run "$programs" $name -XX:AOTCacheOutput="$directory/$name.aot" -- "${words[@]}") \
     </dev/null >"$directory/log" 2>&1 9>&- || :
   mv "$directory/$name.aot" "$programs" 2>/dev/null \
-    || printf 'kvorum: cannot create the start-up cache of %s: %s\n' $name "$(tail -n 1 "$directory/log")" >&2
+    || printf 'kvorum: cannot create the AOT cache of %s: %s\n' $name "$(tail -n 1 "$directory/log")" >&2
   rm -rf "$directory"
 }

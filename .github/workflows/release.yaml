@@ -14,7 +14,7 @@ jobs:
   gate:
     uses: ./.github/workflows/gate.yaml
 
-  # Only a JVM of the same platform can make an image's start-up caches.
+  # Only a JVM of the same platform can make an image's AOT caches.
   arm64:
     runs-on: ubuntu-24.04-arm
     timeout-minutes: 30
@@ -51,7 +51,7 @@ jobs:
 
       - run: ./kvorum release --arm64-images target/images
 
-      - name: Upgrade from the last release, and go back
+      - name: Upgrade from the last release, and roll back
         env:
           GH_TOKEN: ${{ github.token }}
           PUBLIC_KEY: ${{ vars.RELEASE_PUBLIC_KEY }}

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Collects the programs that Maven has built in target/dist, and creates their start-up caches. $1 is when the build began.
+# Collects the programs that Maven has built in target/dist, and creates their AOT caches. $1 is when the build began.
 set -euo pipefail
 
 root=$(readlink -f "${BASH_SOURCE[0]}") root=${root%/packaging/*}

@@ -3,7 +3,7 @@
 #   docker build -f packaging/images/Dockerfile --target store -t REGISTRY/store:VERSION target/images/files
 #   docker build -f packaging/images/Dockerfile --target operator -t REGISTRY/operator:VERSION target/images/files
 #
-# Do not let the engine change file modification times: the JVM would then ignore its start-up cache.
+# Do not let the engine change file modification times: the JVM would then ignore its AOT cache.
 FROM scratch AS store
 ARG TARGETARCH
 COPY store-${TARGETARCH}/ /

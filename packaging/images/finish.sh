@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Finishes the programs of an image: creates their start-up caches, and writes NAME.args with the JVM's arguments for each.
+# Finishes the programs of an image: creates their AOT caches, and writes NAME.args with the JVM's arguments for each.
 # `./kvorum images` calls it: finish.sh DIRECTORY_OF_THE_IMAGE DIRECTORY_IN_THE_IMAGE none|short|long NAME...
 set -euo pipefail
 

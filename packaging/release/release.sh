@@ -11,7 +11,7 @@ Usage: ./kvorum release [--arm64-images DIRECTORY] [--check]
 Builds a release in target/release, with SBOMs and checksums. It does not sign or publish anything.
 It needs an amd64 machine and a clean Git tree. See docs/develop/releasing.md.
 
-  --arm64-images DIRECTORY  use the images that `./kvorum images` built on an arm64 machine; they have start-up caches
+  --arm64-images DIRECTORY  use the images that `./kvorum images` built on an arm64 machine; they have AOT caches
   --check                only check the Git tree and the versions
 TEXT
 }
@@ -164,7 +164,7 @@ release_plugin() {
     cp "$root"/{LICENSE,packaging/programs.sh,packaging/release/kubectl-kvorum,packaging/kubectl/kubectl_complete-kvorum} "$plugin"
     if [ $platform = amd64 ]; then
       train_kubernetes "$plugin" kubectl status
-      [ -s "$plugin/kubectl.aot" ] || fail 'the plugin has no start-up cache; see the error above'
+      [ -s "$plugin/kubectl.aot" ] || fail 'the plugin has no AOT cache; see the error above'
     fi
     work=$work/$platform pack "kubectl-kvorum-$version-linux-$platform.tar.gz" kubectl-kvorum
   done

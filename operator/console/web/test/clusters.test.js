@@ -116,7 +116,7 @@ test("the chart's console admits the store's users", async (t) => {
   await page.see("ship it");
 });
 
-test("it has the caller's rights and no others, and says when Kubernetes is away", async (t) => {
+test("it has the caller's permissions and no others, and says when Kubernetes is unreachable", async (t) => {
   kubectl("create", "serviceaccount", "viewer");
   kubectl("create", "role", "viewer", "--verb=get,list", "--resource=storeclusters,pods");
   kubectl("create", "rolebinding", "viewer", "--role=viewer", `--serviceaccount=${NAMESPACE}:viewer`);

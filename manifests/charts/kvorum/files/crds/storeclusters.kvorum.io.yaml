@@ -373,7 +373,7 @@ spec:
                       bumpRevision:
                         default: 0
                         description: Raises the revision by this much and marks it
-                          compacted, so that watchers start anew. Use 1000000000 behind
+                          compacted, so that watchers start over. Use 1000000000 behind
                           a kube-apiserver.
                         format: int64
                         maximum: 1.0E15

@@ -677,8 +677,7 @@ spec:
               type:
                 description: MoveLeader transfers leadership to another voting member.
                   ReplaceMember replaces a voting member with a new member on a new
-                  volume. RecoverQuorum starts a cluster that has lost its quorum
-                  anew, from the data of one member. Restore replaces the data of
+                  volume. RecoverQuorum restarts a cluster that has lost its quorum, from the data of one member. Restore replaces the data of
                   a cluster in place. CutOver opens a standby for writes.
                 enum:
                 - MoveLeader

@@ -127,7 +127,7 @@ tests:
       - {series: 'kvorum_cluster_in_service{namespace="a", name="paused"}', values: '0x30'}
       - {series: 'kvorum_cluster_condition{namespace="a", name="serving", type="Available", status="True", reason="QuorumAvailable"}', values: '1x30'}
       - {series: 'kvorum_cluster_condition{namespace="a", name="stalled", type="Stalled", status="True"}', values: '1x30'}
-      - {series: 'kvorum_cluster_condition{namespace="a", name="mended", type="Stalled", status="True"}', values: '1x8 stale'}
+      - {series: 'kvorum_cluster_condition{namespace="a", name="fixed", type="Stalled", status="True"}', values: '1x8 stale'}
       - {series: 'kvorum_cluster_condition{namespace="a", name="serving", type="Stalled", status="False"}', values: '1x30'}
     promql_expr_test:
       - eval_time: 15m

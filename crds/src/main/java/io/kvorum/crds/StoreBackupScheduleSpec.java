@@ -119,7 +119,7 @@ public record StoreBackupScheduleSpec(
           @JsonPropertyDescription("How much compacted history the members keep until it is saved.")
           Quantity maxHeldHistory) {}
 
-  /// How often the backups are proven.
+  /// How often the backups are verified.
   @ApiType
   public record Verification(
       @Default("Enabled") @JsonPropertyDescription("With Disabled, the backups are never verified.")

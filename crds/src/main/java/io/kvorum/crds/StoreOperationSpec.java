@@ -38,7 +38,7 @@ public record StoreOperationSpec(
         ObjectRef clusterRef,
     @Required
         @JsonPropertyDescription(
-            "MoveLeader transfers leadership to another voting member. ReplaceMember replaces a voting member with a new member on a new volume. RecoverQuorum starts a cluster that has lost its quorum anew, from the data of one member. Restore replaces the data of a cluster in place. CutOver opens a standby for writes.")
+            "MoveLeader transfers leadership to another voting member. ReplaceMember replaces a voting member with a new member on a new volume. RecoverQuorum restarts a cluster that has lost its quorum, from the data of one member. Restore replaces the data of a cluster in place. CutOver opens a standby for writes.")
         OperationType type,
     @JsonPropertyDescription("Parameters for type MoveLeader.") @Nullable MoveLeader moveLeader,
     @JsonPropertyDescription("Parameters for type ReplaceMember.")

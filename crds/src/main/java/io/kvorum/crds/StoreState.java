@@ -9,8 +9,8 @@ import io.fabric8.kubernetes.model.annotation.Plural;
 import io.fabric8.kubernetes.model.annotation.Singular;
 import io.fabric8.kubernetes.model.annotation.Version;
 
-/// What the operator must remember of a StoreCluster or a StoreBackupSchedule. It is no ConfigMap,
-/// because whoever could write it could run any Pod.
+/// What the operator must remember of a StoreCluster or a StoreBackupSchedule. It is not a
+/// ConfigMap, because whoever could write it could run any Pod.
 @JsonClassDescription(
     "Internal: a StoreState is what the operator must remember of a StoreCluster or a StoreBackupSchedule. Do not create, edit or delete it.")
 @Group(Api.GROUP)

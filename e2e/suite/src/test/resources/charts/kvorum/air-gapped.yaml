@@ -1,4 +1,4 @@
-# A platform's operator: a mirror, a digest, monitoring, and rights that somebody else grants.
+# A platform's operator: a mirror, a digest, monitoring, and permissions that somebody else grants.
 image:
   registry: mirror.example.com:5000/ghcr
   digest: sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef

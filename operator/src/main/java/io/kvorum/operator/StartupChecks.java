@@ -135,13 +135,13 @@ public final class StartupChecks {
   }
 
   private static List<ResourceAttributes> toWatch(List<Class<? extends HasMetadata>> types) {
-    var rights = new ArrayList<ResourceAttributes>();
+    var permissions = new ArrayList<ResourceAttributes>();
     for (Class<?> type : types) {
-      rights.add(right("list", type).build());
-      rights.add(right("watch", type).build());
+      permissions.add(right("list", type).build());
+      permissions.add(right("watch", type).build());
     }
-    rights.add(right("update", types.getFirst()).withSubresource("status").build());
-    return rights;
+    permissions.add(right("update", types.getFirst()).withSubresource("status").build());
+    return permissions;
   }
 
   private static List<ResourceAttributes> toLead() {
@@ -157,9 +157,9 @@ public final class StartupChecks {
         .withResource(HasMetadata.getPlural(type));
   }
 
-  private void checkRights(String namespace, List<ResourceAttributes> rights) throws Missing {
+  private void checkRights(String namespace, List<ResourceAttributes> permissions) throws Missing {
     String missing =
-        rights.stream()
+        permissions.stream()
             .filter(right -> !isGranted(right.edit().withNamespace(namespace).build()))
             .map(StartupChecks::text)
             .collect(Collectors.joining(", "));

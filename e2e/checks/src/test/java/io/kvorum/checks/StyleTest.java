@@ -48,7 +48,7 @@ final class StyleTest {
           // Production code may pace itself; a test that sleeps guesses when something is done.
           new Ban(
               "a sleep", SLEEP, "wait for the event, or use Pacing for a load or a fault", true),
-          new Ban("a skipped test", "@Disabled|\\bassume(True|False|That)\\(", "mend or delete it"),
+          new Ban("a skipped test", "@Disabled|\\bassume(True|False|That)\\(", "fix or delete it"),
           new Ban("work left over", "\\b(TODO|FIXME|XXX)\\b", "do it now or file an issue"),
           new Ban(
               "a name that says nothing",

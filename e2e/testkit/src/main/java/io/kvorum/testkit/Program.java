@@ -248,7 +248,7 @@ public final class Program implements AutoCloseable {
             .noneMatch(directory -> Files.isExecutable(Path.of(directory, program)));
   }
 
-  /// A Kvorum program, started through the launcher with its start-up cache. The launcher execs the
+  /// A Kvorum program, started through the launcher with its AOT cache. The launcher execs the
   /// program, so signals and the exit code are the program's own.
   public static Launch kvorum(String... arguments) {
     return command(ProjectRoot.find().resolve("kvorum").toString())
@@ -256,7 +256,7 @@ public final class Program implements AutoCloseable {
         .environment("KVORUM_BUILD", "skip");
   }
 
-  /// The program of the module under test, without a start-up cache. Maven assembles the launcher's
+  /// The program of the module under test, without an AOT cache. Maven assembles the launcher's
   /// programs only after the modules' own tests.
   public static Launch ofThisModule(String name) {
     String script =

@@ -107,7 +107,7 @@ final class ConsoleApi {
         .as(call.text("user"), call.text("password"));
   }
 
-  /// While Kubernetes is away, the members are expected where they were.
+  /// While Kubernetes is unreachable, the members are expected where they were.
   private Connected connect(String cluster) throws ClientFailure, IOException {
     String id = fleet.isOperated() ? cluster : "";
     Connected old = connected.get(id);

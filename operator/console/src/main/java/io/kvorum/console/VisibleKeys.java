@@ -63,7 +63,7 @@ record VisibleKeys(Client client, String user, List<KeySpan> readable, List<KeyS
         merged(permissions, Permission.Type.READ));
   }
 
-  /// Rights are checked before the revision, so this reads no key.
+  /// Permissions are checked before the revision, so this reads no key.
   private static boolean readsAll(Client client) throws IOException {
     try {
       var _ =

@@ -272,7 +272,7 @@ final class ClusterModel {
           Step.Disarm _,
           Step.Wait _,
           Step.Done _ ->
-          throw new IllegalArgumentException("cannot be rehearsed: " + step);
+          throw new IllegalArgumentException("cannot be simulated: " + step);
     }
   }
 

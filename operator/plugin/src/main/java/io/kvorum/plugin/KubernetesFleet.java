@@ -37,8 +37,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The StoreClusters for the console, each named `NAMESPACE/NAME`. It has the caller's rights, and
-/// changes the same resources as the other commands.
+/// The StoreClusters for the console, each named `NAMESPACE/NAME`. It has the caller's permissions,
+/// and changes the same resources as the other commands.
 final class KubernetesFleet implements Fleet {
   private static final int MAX_EVENTS = 40;
 

@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The way from this machine to a cluster's members, with the caller's rights in Kubernetes.
+/// The way from this machine to a cluster's members, with the caller's permissions in Kubernetes.
 final class MemberAccess {
   private final PluginClient api;
   private final Map<String, LocalPortForward> forwards = new HashMap<>();
@@ -35,7 +35,7 @@ final class MemberAccess {
     this.api = api;
   }
 
-  /// The Secrets that open a cluster, that with the most rights first; none if it is open.
+  /// The Secrets that open a cluster, that with the most permissions first; none if it is open.
   static List<String> secrets(StoreCluster cluster) {
     var naming = new Naming(PluginClient.name(cluster), cluster.getMetadata().getNamespace());
     var names = new ArrayList<String>();

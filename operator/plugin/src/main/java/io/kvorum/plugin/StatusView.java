@@ -60,7 +60,7 @@ public record StatusView(
     return new StatusView(namespace, name, health, summary, next, lines, members);
   }
 
-  /// A copy that does not trust the status if the operator has been away for longer than a restart.
+  /// A copy that does not trust the status if the operator has been down for longer than a restart.
   StatusView asOf(StoreCluster cluster, Instant now) {
     return Optional.ofNullable(cluster.getStatus())
         .map(StoreClusterStatus::observedTime)

@@ -132,7 +132,7 @@ final class BackupRules {
                     .formatted(cluster(backup))));
   }
 
-  /// Adds the object to mend to the command's own words, which know nothing of Kubernetes.
+  /// Adds the object to fix to the command's message, which knows nothing of Kubernetes.
   private static BackupStep failed(StoreBackup backup, JobState.Failed failed) {
     BackupDestination destination = backup.getSpec().destination();
 

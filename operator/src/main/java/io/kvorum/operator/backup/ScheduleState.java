@@ -41,7 +41,7 @@ public record ScheduleState(
   public record Current(
       String name, BackupType type, Instant startedAt, String clusterId, String location) {}
 
-  /// Reads a StoreState. Unreadable state counts as absent: the schedule then starts anew.
+  /// Reads a StoreState. Unreadable state counts as absent: the schedule then starts over.
   static Optional<ScheduleState> of(@Nullable StoreState state, StoreBackupSchedule schedule) {
     return StoreStates.read(state, schedule.getMetadata().getUid(), ScheduleState.class);
   }

@@ -147,7 +147,7 @@ public record Canary(Situation s) {
         && (!s.hasQuorum() || (outage != null && isOverdue(outage.since())));
   }
 
-  /// Whether nothing but its settings explains why a member has no leader. A voter that is away, or
+  /// Whether nothing but its settings explains why a member has no leader. A voter that is down, or
   /// has only just returned, would explain it.
   private boolean isStranded(ObservedMember member) {
     return member.isCutOff()

@@ -26,7 +26,8 @@ public enum Plane {
     return secret(naming, "bundle");
   }
 
-  /// The CN of the members' certificate. It is no user's name, so a server's key has no rights.
+  /// The CN of the members' certificate. It is no user's name, so a server's key has no
+  /// permissions.
   public String commonName() {
     return this == CLIENT ? BuiltInUser.RESERVED + "member" : "member";
   }

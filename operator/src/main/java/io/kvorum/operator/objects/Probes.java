@@ -38,7 +38,7 @@ final class Probes {
         .build();
   }
 
-  /// A degraded member fails at once, and must be out of the Service when it sends its clients away
+  /// A degraded member fails at once, and must be out of the Service when it drains its clients
   /// four seconds later. Without a quorum each probe waits, so the Service lasts three timeouts.
   Probe readiness() {
     ProbeBuilder probe =

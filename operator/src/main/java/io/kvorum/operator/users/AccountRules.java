@@ -46,8 +46,8 @@ public final class AccountRules {
         : Optional.of(new AccountStep.Update(changes, reason));
   }
 
-  /// The next step that gives a user its rights and credentials. An old password never gets new
-  /// rights, and a Secret never gets credentials that do not work.
+  /// The next step that gives a user its permissions and credentials. An old password never gets
+  /// new permissions, and a Secret never gets credentials that do not work.
   static Optional<AccountStep> provide(
       ObservedAccounts seen, Grant grant, ObservedCredentials.Usable wanted) {
     StoredAccounts store = seen.store();
@@ -70,7 +70,7 @@ public final class AccountRules {
     }
     // An adopted user becomes the operator's only once its foreign password has ended.
     changes.addAll(takeOver(store, Grant.USER_ROLE + grant.name()));
-    changes.addAll(rights(store, grant));
+    changes.addAll(permissions(store, grant));
     if (listed == null) {
       changes.addAll(addUser(grant, name, wanted.password()));
     }
@@ -105,7 +105,7 @@ public final class AccountRules {
   }
 
   /// The role of a grant, and the roles of those of its users that exist.
-  static List<Change> rights(StoredAccounts store, Grant grant) {
+  static List<Change> permissions(StoredAccounts store, Grant grant) {
     List<Change> changes = role(store, Grant.USER_ROLE + grant.name(), grant.permissions());
     store.family(grant.name()).forEach(user -> changes.addAll(roles(user, grant)));
     return changes;

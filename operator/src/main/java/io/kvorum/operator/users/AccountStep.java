@@ -39,6 +39,6 @@ public sealed interface AccountStep {
   /// Nothing can be changed now.
   ///
   /// @param finding why the result is not as declared; null if it is
-  /// @param verified whether a StoreUser's rights and credentials were compared with the store
+  /// @param verified whether a StoreUser's permissions and credentials were compared with the store
   record Report(@Nullable Finding finding, boolean verified) implements AccountStep {}
 }

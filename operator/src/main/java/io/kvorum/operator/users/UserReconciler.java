@@ -275,7 +275,7 @@ public final class UserReconciler implements Reconciler<StoreUser> {
               .get();
       return there == null || there.isMarkedForDeletion();
     } catch (KubernetesClientException e) {
-      // The operator has no rights in a namespace that it does not watch.
+      // The operator has no permissions in a namespace that it does not watch.
       return e.getCode() == HttpURLConnection.HTTP_FORBIDDEN && !UserRules.hadUser(user);
     }
   }

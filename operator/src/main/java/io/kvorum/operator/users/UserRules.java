@@ -289,7 +289,7 @@ public final class UserRules {
     if (store.isManaged(name) && (hadUser(user) || why.reason() != Reason.PROGRESSING)) {
       changes =
           hadUser(user)
-              ? AccountRules.rights(store, grant)
+              ? AccountRules.permissions(store, grant)
               : AccountRules.revoke(store, Stream.of(name));
     }
     return AccountRules.update(changes, name + " differs from its declaration")

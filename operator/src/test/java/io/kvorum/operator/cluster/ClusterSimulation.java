@@ -79,7 +79,7 @@ public final class ClusterSimulation {
   /// Since when each voter has been degraded, or silent after that. It is all one outage.
   private final Map<String, Instant> degradedSince = new HashMap<>();
 
-  /// Who answered again at the last look, and since when they had been silent.
+  /// Who answered again at the last poll, and since when they had been silent.
   private final Map<String, Instant> recovered = new HashMap<>();
 
   /// The IDs of the members whose replacement was asked for and begun.
@@ -673,7 +673,7 @@ public final class ClusterSimulation {
         .toList();
   }
 
-  /// Since when each voter was silent at every look, and its Pod was not put to sleep. A cluster
+  /// Since when each voter was silent at every poll, and its Pod was not put to sleep. A cluster
   /// does not sleep before all data is on volumes that stay.
   private void followSilence() {
     boolean hibernates =
@@ -705,7 +705,7 @@ public final class ClusterSimulation {
         .forEach(id -> silentSince.putIfAbsent(id, now));
   }
 
-  /// The operator could not write down who had recovered at the last look: its caches were behind.
+  /// The operator could not write down who had recovered at the last poll: its caches were behind.
   void missRecoveries() {
     silentSince.putAll(recovered);
   }

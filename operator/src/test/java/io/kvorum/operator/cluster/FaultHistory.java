@@ -212,7 +212,7 @@ final class FaultHistory {
           "the quorum is left to a degraded voter");
       require(
           serving.contains(member) || mayBeGivenUp(member),
-          "a voter that is away is not waited for");
+          "a voter that is down is not waited for");
     }
     // A request that fails late leaves a surplus voter, as scaling down does.
     shrinks |=

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// A world in which replies are lost, operators stop before and after their effects, caches are
 /// old, a second operator acts on what it saw a while ago, and an owner and the hardware do what
 /// they like, short of destroying the data of a quorum: volume claims are deleted under running
-/// Pods, edits are rejected by the API or fit no node, the operator is away for an hour or its
+/// Pods, edits are rejected by the API or fit no node, the operator is down for an hour or its
 /// clock jumps. Then all that ends, edits are undone, and the world has to become what is desired.
 /// At last one thing happens to the cluster at rest, and must end as the documentation says.
 final class FaultScenario {

@@ -266,7 +266,7 @@ final class UserRulesTest {
       store.addUsersBuilder().setName(name + "~1");
       StoredAccounts stored = StoredAccounts.of(store.setEnabled(true).build());
 
-      assertThat(AccountRules.rights(stored, new Grant(name, true, List.of(), null))).isEmpty();
+      assertThat(AccountRules.permissions(stored, new Grant(name, true, List.of(), null))).isEmpty();
       assertThat(AuthRules.undeclared(stored, Set.of()).orElseThrow().message())
           .contains(name + "~1");
     }
@@ -678,7 +678,7 @@ final class UserRulesTest {
         .addPermissions(read.toBuilder().setPermType(Permission.Type.READWRITE))
         .addPermissions(read);
 
-    assertThat(AccountRules.rights(StoredAccounts.of(store.build()), grant))
+    assertThat(AccountRules.permissions(StoredAccounts.of(store.build()), grant))
         .map(Object::toString)
         .containsExactly("AuthRoleRevokePermissionRequest", "AuthRoleGrantPermissionRequest");
   }

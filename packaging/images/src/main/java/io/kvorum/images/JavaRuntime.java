@@ -11,7 +11,7 @@ import java.util.List;
 /// runs both pulls it once.
 ///
 /// For this machine's platform it is linked from the current JDK, so that it can run here and
-/// create the start-up caches. For other platforms it is linked from Debian's OpenJDK.
+/// create the AOT caches. For other platforms it is linked from Debian's OpenJDK.
 final class JavaRuntime {
 
   /// The last two are for debugging: thread dumps and flight recordings through `kubectl exec`.

@@ -44,7 +44,7 @@ public final class Main implements Callable<Integer> {
       split = ",",
       paramLabel = "NAME",
       description =
-          "amd64, arm64, or both (default: both). Only this machine's platform gets start-up caches."
+          "amd64, arm64, or both (default: both). Only this machine's platform gets AOT caches."
               + " The other platform needs a one-time download of 370 MB")
   private Set<Platform> platforms = EnumSet.allOf(Platform.class);
 
@@ -52,7 +52,7 @@ public final class Main implements Callable<Integer> {
       names = "--training",
       paramLabel = "LENGTH",
       description =
-          "training run for the start-up caches: none, short or long (default: long). A long run"
+          "training run for the AOT caches: none, short or long (default: long). A long run"
               + " takes a minute more, and members reach full speed sooner")
   private Training training = Training.LONG;
 
@@ -182,7 +182,7 @@ public final class Main implements Callable<Integer> {
           platform
               + ": building "
               + image
-              + (possible == Training.NONE ? "" : ", with start-up caches"));
+              + (possible == Training.NONE ? "" : ", with AOT caches"));
       Files.deleteIfExists(archive.file());
       Directories.delete(archive.root());
       Directories.copy(shared, archive.root());

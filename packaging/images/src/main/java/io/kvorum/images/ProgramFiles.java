@@ -14,14 +14,14 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
-/// The programs of an image: unchanged jars, native libraries, start-up caches, and the JVM's
+/// The programs of an image: unchanged jars, native libraries, AOT caches, and the JVM's
 /// arguments.
 ///
 /// @param project the checkout
 /// @param built the directory of its last build
 record ProgramFiles(Path project, Path built) {
 
-  /// How much training the start-up caches get.
+  /// How much training the AOT caches get.
   enum Training {
     NONE,
     SHORT,
@@ -100,6 +100,6 @@ record ProgramFiles(Path project, Path built) {
     words.addAll(List.of(root.toString(), "/" + Image.HOME, training.toString()));
     words.addAll(image.programs());
     Subprocess.run(
-        "create the start-up caches of " + image + " (--training none skips them)", words);
+        "create the AOT caches of " + image + " (--training none skips them)", words);
   }
 }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class RollCase implements BenchWorkload {
   private static final int CLIENTS = 1_000;
 
-  /// Null while that member is away.
+  /// Null while that member is down.
   private final AtomicReferenceArray<@Nullable BenchWorkload> members =
       new AtomicReferenceArray<>(3);
 

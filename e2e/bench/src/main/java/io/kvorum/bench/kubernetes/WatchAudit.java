@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 /// Holds the events of one watch against the acknowledged writes of its range.
 ///
 /// Each write has a revision of its own. Its answer and its event arrive in either order. The lag
-/// is the time from the answer to the event. An event without an answer is no fault, because a
+/// is the time from the answer to the event. An event without an answer is not a fault, because a
 /// write that failed may have taken effect.
 final class WatchAudit {
 

@@ -26,7 +26,7 @@ import javax.security.auth.x500.X500Principal;
 ///
 /// The control plane, its store, the kubelet and the administrator are all the same user of the
 /// machine, so they share one certificate. It keeps the machine's other users out. Pods get tokens
-/// with the rights of their service accounts.
+/// with the permissions of their service accounts.
 public record Credentials(Path directory) {
 
   private static final String NAME = "kvorum";

@@ -59,7 +59,7 @@ public final class Addresses implements AutoCloseable {
             new IllegalStateException(
                 "another local Kubernetes has taken the addresses 127."
                     + subnet
-                    + ".*; stop that one, or start anew after './kvorum down --purge'"));
+                    + ".*; stop that one, or start over after './kvorum down --purge'"));
   }
 
   private void read() {

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/// The last words of one run of a container: what it wrote to its `terminationMessagePath`, or the
-/// end of its log.
+/// The termination message of one run of a container: what it wrote to its
+/// `terminationMessagePath`, or the end of its log.
 ///
 /// @param file the local file behind that path
 /// @param fallsBackToLog whether a container that fails and leaves the file empty gets the log

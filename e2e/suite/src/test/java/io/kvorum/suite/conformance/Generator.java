@@ -162,7 +162,7 @@ final class Generator {
     };
   }
 
-  /// One of three where nobody listens. They are the sequence's own: who is added anew within a
+  /// One of three where nobody listens. They are the sequence's own: who is added again within a
   /// second of his removal gets the same id from etcd, and is rejected.
   private String peerUrl() {
     return oneIn(6) ? "nowhere" : "http://127.0.0.1:" + (ports + random.nextInt(PEER_PORTS));

@@ -25,7 +25,7 @@ final class BrokenSnapshotIT {
   private static final int KEYS = 100;
   private static final int VALUE_BYTES = 100_000;
 
-  /// The links break each time so many bytes of the state have come: a transfer that began anew
+  /// The links break each time so many bytes of the state have come: a transfer that began again
   /// each time would never end.
   private static final long BYTES_BETWEEN_BREAKS = 2L << 20;
 

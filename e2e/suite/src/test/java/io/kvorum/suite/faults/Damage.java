@@ -125,8 +125,8 @@ final class Damage {
       for (Path file : files.toList()) {
         Path target = to.resolve(tree.relativize(file));
         if (Files.isDirectory(file)) {
-          var rights = PosixFilePermissions.asFileAttribute(Files.getPosixFilePermissions(file));
-          Files.createDirectories(target, rights);
+          var permissions = PosixFilePermissions.asFileAttribute(Files.getPosixFilePermissions(file));
+          Files.createDirectories(target, permissions);
         } else {
           copyWithoutZeroes(file, target);
         }

@@ -47,7 +47,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("store")
 final class DegradedMemberIT {
-  private static final String DRAINS_CLIENTS = "sends its clients away";
+  private static final String DRAINS_CLIENTS = "drains its clients";
   private static final String PATIENT = "--dial-timeout=10s";
   private static final LockRequest LOCK =
       LockRequest.newBuilder().setName(ByteString.copyFromUtf8("lock")).build();

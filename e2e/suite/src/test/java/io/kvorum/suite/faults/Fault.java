@@ -149,7 +149,7 @@ sealed interface Fault {
     }
 
     /// A limit on the size of files that is below what they have: every write is rejected. It needs
-    /// no disk of its own and no rights.
+    /// no disk of its own and no permissions.
     static void fill(Program program) {
       Program.Result limited =
           Program.command("prlimit", "--pid", Long.toString(program.pid()), "--fsize=0:")
@@ -175,7 +175,7 @@ sealed interface Fault {
     }
   }
 
-  /// All files are written anew, and the state becomes durable.
+  /// All files are rewritten, and the state becomes durable.
   record Defragment(int member) implements Fault {
     @Override
     public void begin(FaultyCluster cluster) {

@@ -56,7 +56,7 @@ final class BackupFailuresIT {
   }
 
   @Test
-  void schedule_saysWhatToMend_andGoesOnOnceItIsMended() throws IOException {
+  void schedule_saysWhatToFix_andGoesOnOnceItIsFixed() throws IOException {
     Path bucket = s3.createBucket("shared");
     trial.applyCredentials("wrong");
     trial.applyCluster("saved");

@@ -27,7 +27,7 @@ final class ChaosIT {
   private static final boolean SOAKS = Effort.wanted() == Effort.SOAK;
   private static final Duration BOUND = ClusterFixture.SETTLES;
 
-  /// An operator may have to start anew, and wait for the lease of the one before.
+  /// An operator may have to start over, and wait for the lease of the one before.
   private static final Duration STATUS_FOLLOWS = Duration.ofMinutes(2);
 
   private static final String MANIFEST =
@@ -194,7 +194,7 @@ final class ChaosIT {
         case DRAIN -> kubernetes.kubectl("uncordon", node);
         case EDIT_SERVICE ->
             Kubernetes.await(
-                "the Service is mended",
+                "the Service is fixed",
                 BOUND,
                 () ->
                     !kubernetes

@@ -83,7 +83,7 @@ final class ClusterFixture implements AutoCloseable {
     try {
       endpoints.set(kubernetes.endpoints(name));
     } catch (UncheckedIOException _) {
-      // The next look may succeed; a task that throws is not run again.
+      // The next poll may succeed; a task that throws is not run again.
     }
   }
 
@@ -222,7 +222,7 @@ final class ClusterFixture implements AutoCloseable {
     String uid = podField(pod, "/metadata/uid");
     kubernetes.kubectl("delete", "pod", pod);
     Kubernetes.await(
-        pod + " is made anew",
+        pod + " is recreated",
         SETTLES,
         () -> !List.of("", uid).contains(podField(pod, "/metadata/uid")));
   }

@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Cuts over from etcd with TLS and a password, and follows "Going back" in docs/run/migration.md.
+/// Cuts over from etcd with TLS and a password, and follows "Rolling back" in
+/// docs/run/migration.md.
 @Disruptive
 @Tag("kubernetes")
 @Tag("nightly")
@@ -46,7 +47,7 @@ final class MigrationRollbackIT {
       EtcdRollback.awaitCluster(client, 2);
 
       String commands =
-          EtcdRollback.commands("Going back on Kubernetes").replace("default", kubernetes.namespace());
+          EtcdRollback.commands("Rolling back on Kubernetes").replace("default", kubernetes.namespace());
       Program.Result mistaken = run(commands.replace("/data/etcd", "/data"));
       assertThat(mistaken.errors()).contains("correct DATA_DIR");
       Kubernetes.mustSucceed(client(host, "etcdctl --user=root:first put still open"));
@@ -111,7 +112,7 @@ final class MigrationRollbackIT {
         "wait", "statefulset/etcd", "--for=jsonpath={.status.replicas}=0", "--timeout=2m");
     trial.await(
         "storeclusters/store",
-        "it is no standby",
+        "it is not a standby",
         cluster -> !cluster.path("status").has("standby"));
   }
 

@@ -222,19 +222,19 @@ final class RbacIT {
 
   /// The rules of the roles that are the operator's, in the same form.
   private static Set<String> granted() throws IOException {
-    var rights = new TreeSet<String>();
+    var permissions = new TreeSet<String>();
     Chart.objects(Files.readString(ProjectRoot.find().resolve("manifests/rbac.yaml"))).stream()
         .filter(role -> role.at("/metadata/name").asText().startsWith("kvorum-operator"))
         .flatMap(role -> role.path("rules").valueStream())
-        .forEach(rule -> addRights(rule, rights));
-    return rights;
+        .forEach(rule -> addRights(rule, permissions));
+    return permissions;
   }
 
-  private static void addRights(JsonNode rule, Set<String> rights) {
+  private static void addRights(JsonNode rule, Set<String> permissions) {
     for (JsonNode verb : rule.path("verbs")) {
       for (JsonNode group : rule.path("apiGroups")) {
         for (JsonNode resource : rule.path("resources")) {
-          rights.add("%s %s:%s".formatted(verb.asText(), group.asText(), resource.asText()));
+          permissions.add("%s %s:%s".formatted(verb.asText(), group.asText(), resource.asText()));
         }
       }
     }

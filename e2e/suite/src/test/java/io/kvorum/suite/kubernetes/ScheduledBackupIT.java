@@ -217,7 +217,7 @@ final class ScheduledBackupIT {
     etcdctl(endpoint, "--user=root:secret auth disable");
   }
 
-  /// Damages every full backup, since an older one could stand in for the newest. Mends them after
+  /// Damages every full backup, since an older one could stand in for the newest. Fixes them after
   /// the rejection, so that the next attempt succeeds.
   private void rejectDamagedBackups(String cluster, String more) throws IOException {
     List<Path> fulls = BackupFixture.files(bucket, ".db");

@@ -197,7 +197,7 @@ final class StatusLossIT {
     requireAllIsBack();
   }
 
-  /// The cluster is paused meanwhile, so that the operator cannot mend one loss before the next.
+  /// The cluster is paused meanwhile, so that the operator cannot fix one loss before the next.
   private void lose(String kinds) {
     kubernetes.patch("wiped", "{\"paused\": true}");
     trial.awaitReason(CLUSTER, "Paused");

@@ -156,7 +156,7 @@ final class UserErrorsIT {
     kubernetes.patch("again", "{\"storage\":{\"existingVolumes\":\"Adopt\"}}");
     assertHoldsItsData("again", 1);
 
-    // As if the deletion came before the operator's next look.
+    // As if the deletion came before the operator's next poll.
     String unheeded = "{\"paused\":true,\"storage\":{\"retention\":{\"whenDeleted\":\"Delete\"}}}";
     kubernetes.patch("again", unheeded);
     kubernetes.kubectl("delete", "kvc", "again", "--cascade=orphan");
@@ -177,7 +177,7 @@ final class UserErrorsIT {
     awaitCondition("edited", "Stalled", "must support resize");
     kubernetes.kubectl("delete", "pod", "edited-1");
     Kubernetes.await(
-        "the Pod is made anew", BOUND, () -> kubernetes.endpoints("edited").size() == 1);
+        "the Pod is recreated", BOUND, () -> kubernetes.endpoints("edited").size() == 1);
     kubernetes.patch("edited", "{\"storage\":{\"size\":\"1Gi\"}}");
     awaitReady("edited");
 
@@ -203,7 +203,7 @@ final class UserErrorsIT {
           awaitCondition("lost", "Stalled", words);
           kubernetes.kubectl("delete", "pod", "lost-1");
           Kubernetes.await(
-              "the Pod is made anew", BOUND, () -> kubernetes.endpoints("lost").size() == 1);
+              "the Pod is recreated", BOUND, () -> kubernetes.endpoints("lost").size() == 1);
           awaitCondition("lost", "Available", "");
           awaitCondition("lost", "Stalled", words);
           assertThat(Kubernetes.condition(kubernetes.storeCluster("lost"), "Ready").toString())

@@ -40,7 +40,7 @@ final class AllowListsIT {
 
   private static final String HTTP1 = "GET /version HTTP/1.0\r\n\r\n";
 
-  /// Behind the preface stands what is no frame, so that the connection ends.
+  /// Behind the preface stands what is not a frame, so that the connection ends.
   private static final String HTTP2 = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\nno frame at all";
 
   @TempDir private static Path directory;

@@ -7,7 +7,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// Checks the start-up caches that the build creates. A JVM silently ignores a cache that does not
+/// Checks the AOT caches that the build creates. A JVM silently ignores a cache that does not
 /// match, and members would then just start slowly.
 @Tag("store")
 final class AotCacheIT {

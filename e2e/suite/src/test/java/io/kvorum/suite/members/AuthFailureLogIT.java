@@ -60,7 +60,7 @@ final class AuthFailureLogIT {
       assertThat(etcdctl.run("user grant-role root root")).startsWith("exit 0");
       assertThat(member.program().errors()).doesNotContain("peer port");
       assertThat(etcdctl.run("auth enable")).startsWith("exit 0");
-      member.program().awaitLine("anyone who reaches it has root's rights", BOUND);
+      member.program().awaitLine("anyone who reaches it has root's permissions", BOUND);
       assertThat(etcdctl.run("--user=root:wrong get k")).startsWith("exit 2");
       member.program().awaitLine("invalid password, user root", BOUND);
       String nobody = "{\"name\": \"nobody\", \"password\": \"\"}";
@@ -74,7 +74,7 @@ final class AuthFailureLogIT {
       assertThat(Http.get(member.clientUrl() + "/metrics").body())
           .contains("kvorum_rejections_total{type=\"login\"} 2");
       cluster.start();
-      member.program().awaitLine("anyone who reaches it has root's rights", BOUND);
+      member.program().awaitLine("anyone who reaches it has root's permissions", BOUND);
     }
   }
 }

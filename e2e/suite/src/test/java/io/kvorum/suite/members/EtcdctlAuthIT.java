@@ -138,7 +138,7 @@ final class EtcdctlAuthIT {
     }
   }
 
-  /// Tokens that prove themselves are good at any server with the key, of either product.
+  /// Signed tokens are valid at any server with the key, of either product.
   @ParameterizedTest
   @CsvSource({
     "RS256, genrsa -out key 2048, rsa -in key -pubout -out public",

@@ -246,7 +246,7 @@ final class ProxyIT {
       var _ = member.put("cached", "1");
       assertThat(value(client.get("cached", true))).isEqualTo("1");
       var _ = member.put("cached", "2");
-      // Nobody can tell how long that took on a slow machine: kept or read anew, never older.
+      // Nobody can tell how long that took on a slow machine: kept or read again, never older.
       assertThat(value(client.get("cached", true))).isIn("1", "2");
       assertThat(value(client.get("cached", false))).isEqualTo("2");
       assertThat(value(client.get("cached", true))).isEqualTo("2");

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Follows "Going back" in docs/run/migration.md, with TLS and a password.
+/// Follows "Rolling back" in docs/run/migration.md, with TLS and a password.
 @Tag("tools")
 final class RollbackToEtcdIT {
   @TempDir private Path directory;
@@ -28,7 +28,7 @@ final class RollbackToEtcdIT {
       EtcdRollback.awaitCluster(client, 1);
       MemberProcess member = cluster.member(0);
       String commands =
-          EtcdRollback.commands("Going back without Kubernetes")
+          EtcdRollback.commands("Rolling back without Kubernetes")
               .replace("NAME", member.name())
               .replace("PEERS", cluster.initialCluster())
               .replace("PEER_URL", member.peerUrl())

@@ -19,7 +19,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.Function;
 
-/// Stands in front of s3proxy and gives it the habits of other stores. They can be changed at any
+/// Stands in front of s3proxy and gives it the quirks of other stores. They can be changed at any
 /// time. At first it behaves as AWS does, and nothing fails.
 public final class S3Filter {
 

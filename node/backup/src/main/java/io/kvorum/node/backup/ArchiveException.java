@@ -6,7 +6,7 @@ import java.io.Serial;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/// Work on an archive has failed. The message names what to mend, and the next step.
+/// Work on an archive has failed. The message names what to fix, and the next step.
 public final class ArchiveException extends RuntimeException {
 
   @Serial private static final long serialVersionUID = 1;

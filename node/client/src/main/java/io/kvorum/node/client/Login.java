@@ -42,7 +42,7 @@ public final class Login implements ClientInterceptor {
   }
 
   /// Gets a new token. The old one stays until then: without it, the calls of other threads would
-  /// have the rights of the client certificate.
+  /// have the permissions of the client certificate.
   ///
   /// @throws StatusRuntimeException also if authentication is not enabled
   public void logIn(Channel channel, CallOptions options) {

@@ -90,7 +90,7 @@ final class MemberFlags {
           MEMBER,
           OPTIONAL_URLS,
           "",
-          "https URLs on which a peer certificate has all rights, whatever the users are. They serve only gRPC.");
+          "https URLs on which a peer certificate has all permissions, whatever the users are. They serve only gRPC.");
   static final Flag<Boolean> ENABLE_GRPC_GATEWAY =
       works(
           "enable-grpc-gateway",

@@ -23,7 +23,7 @@ import java.util.Optional;
 /// @param timing the tick and timeouts
 /// @param limits the limits of requests and membership
 /// @param memoryRequestBytes the memory that is reserved for the member; 0 if unknown
-/// @param warmUp how long the member may practise before it is ready; zero for not at all
+/// @param warmUp how long the member may warm up before it is ready; zero for not at all
 /// @param comparisons when the member compares its state with the other members'
 /// @param auth the authentication settings
 /// @param proxy the v2 proxy settings

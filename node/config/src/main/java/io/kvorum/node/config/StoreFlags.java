@@ -48,7 +48,7 @@ final class StoreFlags {
           STORE,
           duration(Duration.ZERO),
           "0s",
-          "Longest time after a start in which the member practises on a scratch store, so that its"
+          "Longest time after a start in which the member warms up on a scratch store, so that its"
               + " code gets compiled. It votes and serves meanwhile, but fails /readyz while another member leads.");
 
   static final Flag<Duration> CORRUPT_CHECK_TIME =

@@ -71,7 +71,7 @@ public final class BackupContents {
         version == null ? "" : new String(version, StandardCharsets.UTF_8));
   }
 
-  /// Counts the keys whose last change is no deletion. Each pass takes a share of the keys.
+  /// Counts the keys whose last change is not a deletion. Each pass takes a share of the keys.
   private long countKeys(long passes) {
     long count = 0;
     for (long pass = 0; pass < passes; pass++) {

@@ -13,7 +13,7 @@ public final class PortableFiles {
   private PortableFiles() {}
 
   /// The attributes that give a new file a mode such as `rw-------`. On Windows the file inherits
-  /// the access rights of its directory instead.
+  /// the access permissions of its directory instead.
   public static FileAttribute<?>[] mode(Path file, String mode) {
     if (!isPosix(file)) {
       return new FileAttribute<?>[0];

@@ -398,8 +398,8 @@ class AuthTest {
   }
 
   /// CVE-2026-33413 and its like: calls that nobody had thought of asked for no name. Here every
-  /// method of the protocol is called, by nobody and by a user without rights to speak of, so a new
-  /// one shows in the file.
+  /// method of the protocol is called, by nobody and by a user without permissions to speak of, so
+  /// a new one shows in the file.
   @Test
   void everyMethodOfTheProtocol_isClosedToNobody() throws Exception {
     var text = new StringBuilder();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class SnapshotTest {
-  /// Too few for a member that was away to catch up from the log.
+  /// Too few for a member that was down to catch up from the log.
   private static final int CATCH_UP_ENTRIES = 5;
 
   @TempDir Path directory;

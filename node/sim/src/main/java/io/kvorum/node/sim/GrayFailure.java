@@ -12,9 +12,8 @@ import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
 
 /// A run with one lasting [GrayFault]. It checks that clients leave a degraded member in time, and
-/// that no other member takes a step. Then the clients fall silent. The member must stay on the
-/// ladder until the fault ends, and leave it afterwards. Only one that cannot read may count as
-/// stuck.
+/// that no other member takes a step. Then the clients fall silent. The member must stay degraded
+/// until the fault ends, and recover afterwards. Only one that cannot read may count as stuck.
 final class GrayFailure {
   private static final int SECOND = 10 * Simulation.TICK;
   private static final int START_SECONDS = 8;

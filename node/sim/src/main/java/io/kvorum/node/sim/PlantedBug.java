@@ -49,7 +49,7 @@ public enum PlantedBug {
   /// A witness vouches for any peer that runs, with or without a quorum.
   WITNESS_NEEDS_NO_QUORUM,
 
-  /// A client that is sent away repeats its unanswered writes on the next member.
+  /// A client that is drained repeats its unanswered writes on the next member.
   REPEATS_WRITES_WHEN_SENT_AWAY,
 
   /// A member that finds its log damaged loses its keys. Only a run that loses its quorum with that

@@ -10,7 +10,7 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /// Clients that know only a Service, one on each member at first. Each stays with its member until
-/// that sends it away.
+/// that drains it.
 final class ServiceClients {
   /// How long the kubelet's probe and the Service take to drop an unready member.
   private static final int DROP_DELAY = 3_500;

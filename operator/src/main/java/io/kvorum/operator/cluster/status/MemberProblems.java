@@ -128,7 +128,7 @@ final class MemberProblems {
     return member.pod() instanceof PodState.Present pod && pod.terminating();
   }
 
-  /// A slow start is not a problem yet. The Pod of a successor on trial is not meant to respond.
+  /// A slow start is not a problem yet. The Pod of a canary is not meant to respond.
   private boolean cannotStart(ObservedMember member) {
 
     boolean passedTrial =
@@ -186,7 +186,7 @@ final class MemberProblems {
   }
 
   /// What is wrong now, in Kubernetes' or the member's words too, and what happens next. The last
-  /// words from a node that is away are not about this outage.
+  /// words from a node that is down are not about this outage.
   String message(ObservedMember member) {
     if (cluster.details(member).unbound()) {
       return "%s: %s; check spec.storage and its StorageClass"

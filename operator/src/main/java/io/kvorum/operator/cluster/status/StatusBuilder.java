@@ -45,7 +45,7 @@ public final class StatusBuilder {
 
   private static final long MIB = 1024 * 1024;
 
-  /// A size is reported anew when it differs by this share.
+  /// A size is reported again when it differs by this share.
   private static final double SIZE_TOLERANCE = 0.1;
 
   private static final Pattern NUMBER = Pattern.compile("\\d{1,9}");

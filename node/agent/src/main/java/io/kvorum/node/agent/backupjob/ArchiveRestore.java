@@ -160,7 +160,7 @@ final class ArchiveRestore {
     }
   }
 
-  /// The data directory is what counts, so a source that is gone by now is no failure.
+  /// The data directory is what counts, so a source that is gone by now is not a failure.
   private static void describeAgain(
       RestoreSource source, ObjectNode restored, ArchiveReport report) {
     report.say("The data directory holds this restore already.");

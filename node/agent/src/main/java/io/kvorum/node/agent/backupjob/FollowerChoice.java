@@ -142,7 +142,7 @@ final class FollowerChoice {
         member, status, Objects.requireNonNullElse(trailers.get(), new Metadata()));
   }
 
-  /// Asks anew. etcd tells it only as a metric, and an admin port serves no metrics.
+  /// Asks again. etcd tells it only as a metric, and an admin port serves no metrics.
   private Optional<Instant> startTime(Client member) {
     try {
       String told = status(member).trailers().get(START_MILLIS);

@@ -225,12 +225,12 @@ record RemoteMember(
         unreachable ? RpcErrors.connectionText(status) : RpcErrors.text(status));
   }
 
-  /// The failure of a call, with the store's own words.
+  /// The failure of a call, with the store's error message.
   static ArchiveException failure(String member, ErrorType type, String words) {
     return type.isDenied() || type == ErrorType.CORRUPT || type == ErrorType.REJECTED
         ? new ArchiveException(
             Reason.STORE_REJECTED,
-            "%s rejects: %s; a backup needs a sound member, and the role root (--user, --cert)"
+            "%s rejects the call: %s; a backup needs a sound member, and the role root (--user, --cert)"
                 .formatted(member, words))
         : new ArchiveException(
             Reason.STORE_UNAVAILABLE,

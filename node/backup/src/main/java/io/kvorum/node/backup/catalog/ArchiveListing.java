@@ -55,7 +55,7 @@ public final class ArchiveListing {
     List<String> missing = ancestry().missingOriginals(found.timeline());
     if (wanted.isEmpty() && !missing.isEmpty()) {
       doubts.add(
-          "timeline %s is a copy of %s, whose backups are not here; check that it was no drill"
+          "timeline %s is a copy of %s, whose backups are not here; check that it was not a drill"
               .formatted(found.directory().timeline(), String.join(", ", missing)));
     }
     catalogs.values().stream()

@@ -121,7 +121,7 @@ public record RetentionPlan(
     return LocalDate.ofInstant(name.time(), ZoneOffset.UTC);
   }
 
-  /// Keeps the deltas after the chain's oldest start. A damaged backup may yet be mended, so it
+  /// Keeps the deltas after the chain's oldest start. A damaged backup may yet be fixed, so it
   /// stays until every start is newer, with the deltas that it would serve.
   private void keepAfterStart(
       BackupChain chain, Set<BackupName> starts, BackupName oldestStart, Set<BackupName> kept) {

@@ -47,7 +47,7 @@ public record Archiver(
         writer -> writer.saveChanges(request.labels(), request.labels().owner()));
   }
 
-  /// Brings the chain up to date, proves it, and saves the result as a verified full backup.
+  /// Brings the chain up to date, verifies it, and saves the result as a verified full backup.
   public BackupOutcome verify(BackupRequest request, Replayer replayer) {
     return run(
         request,

@@ -162,7 +162,7 @@ record ChainVerifier(ChainWriter writer, Replayer replayer) {
                 live.compactRevision()));
   }
 
-  /// Deletes the full backup that this run made only to prove it.
+  /// Deletes the full backup that this run made only to verify it.
   private void deleteTwin(BackupName twin, List<String> warnings) {
     try {
       var _ = new Pruner(writer.catalog()).delete(twin);

@@ -42,7 +42,7 @@ import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProviderChain;
 import software.amazon.awssdk.auth.credentials.SystemPropertyCredentialsProvider;
 
-/// The S3 destination against a real server that has the habits of different stores.
+/// The S3 destination against a real server that has the quirks of different stores.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("tools")
 final class S3DestinationIT {

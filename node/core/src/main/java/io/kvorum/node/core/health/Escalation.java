@@ -15,7 +15,7 @@ final class Escalation {
   /// The time to see whether giving up the leadership was enough.
   private static final long HAND_OVER_MILLIS = 3_000;
 
-  /// How long a member is unready before it sends its clients away. The kubelet's probe and the
+  /// How long a member is unready before it drains its clients. The kubelet's probe and the
   /// Service must drop it in this time, or the clients come back.
   private static final long UNREADY_MILLIS = 4_000;
 
@@ -37,7 +37,7 @@ final class Escalation {
 
   private static final int MAX_RELAPSES = 3;
 
-  /// After this long in good health, becoming degraded is no relapse.
+  /// After this long in good health, becoming degraded is not a relapse.
   private static final long RELAPSE_MILLIS = 600_000;
 
   /// Clients get this long to leave a member that makes no progress, before they lose their leases.

@@ -32,7 +32,7 @@ public final class Health {
   /// A step needs reports of at most this age.
   private static final int FRESH_PERIODS = 3;
 
-  /// Staying on the ladder allows older ones, or a lossy link would make the member flap.
+  /// Staying degraded allows older ones, or a lossy link would make the member flap.
   private static final int RECENT_PERIODS = 10;
 
   /// A shorter standstill may come from a lost quorum that the member has not noticed yet.

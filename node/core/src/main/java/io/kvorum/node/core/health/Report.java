@@ -2,7 +2,7 @@ package io.kvorum.node.core.health;
 
 /// What a member tells one peer about its health.
 ///
-/// @param degraded whether the sender is on the ladder
+/// @param degraded whether the sender is escalating
 /// @param alert whether it doubts a link, and asks for frequent reports
 /// @param healthyVoters the voters that it hears and that are not degraded: with itself, without
 ///   the receiver. 0 while it is starting

@@ -6,7 +6,7 @@ import java.util.Optional;
 ///
 /// @param evidence what was measured when the step was taken. Present unless the step is `HEALTHY`
 /// @param wantsWitness whether the member is cut off, and cannot tell if the others still serve
-/// @param round how often the clients have been due to be sent away; 0 before `DRAIN`
+/// @param round how often the clients have been due to be drained; 0 before `DRAIN`
 /// @param mayEndCalls whether a failed read is its own fault: it is cut off, or stands still
 /// @param stuck whether it has sent its clients away for a minute without any progress. Those that
 ///   stay can neither see that they have got a lock nor release it, so it renews no leases
@@ -20,14 +20,14 @@ public record Verdict(
   public static final Verdict HEALTHY =
       new Verdict(Step.HEALTHY, Optional.empty(), false, 0, false, false);
 
-  /// Clients come back until their load balancer has dropped the member. So they are sent away
+  /// Clients come back until their load balancer has dropped the member. So they are drained
   /// again, after pauses that double, for about a minute.
   public static final int LAST_ROUND = 6;
 
   /// How long a witness's word counts.
   public static final long WITNESS_MILLIS = 10_000;
 
-  /// The steps of the ladder. Each includes those before it. A member may skip
+  /// The steps of the escalation. Each includes those before it. A member may skip
   /// `TRANSFER_LEADERSHIP`, and returns from any step straight to `HEALTHY`.
   public enum Step {
     HEALTHY,

@@ -19,7 +19,7 @@ public record Membership(List<MemberId> voters, List<MemberId> learners) {
     checkAscending(voters);
     checkAscending(learners);
     for (MemberId learner : learners) {
-      Invariant.check(!voters.contains(learner), "a learner is no voter", learner);
+      Invariant.check(!voters.contains(learner), "a learner is not a voter", learner);
     }
   }
 

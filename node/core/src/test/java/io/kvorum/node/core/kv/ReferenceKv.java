@@ -146,7 +146,7 @@ final class ReferenceKv {
       return made.isEmpty() ? main - 1 : main;
     }
 
-    /// Of what stands alone, and of transactions as wholes.
+    /// Why a single operation or a whole transaction fails, or null.
     Outcome.@Nullable Failure failure(Operation operation) {
       return switch (operation) {
         case RangeQuery query -> query.revision() <= 0 ? null : unreadable(query);

@@ -344,7 +344,7 @@ class LessorTest {
     assertThat(due(lessor)).as("clients have time to renew").isEmpty();
   }
 
-  /// A long lease does not begin anew with each leader: what is left of it is noted in the log.
+  /// A long lease does not begin again with each leader: what is left of it is noted in the log.
   @Test
   void restIsNoted_andANewLeaderGoesOnWithIt() {
     apply(new Command.LeaseGrant(7, 3_600));

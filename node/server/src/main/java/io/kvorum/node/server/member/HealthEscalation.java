@@ -69,7 +69,7 @@ final class HealthEscalation {
       case TRANSFER_LEADERSHIP ->
           LOG.warn("this member is degraded, and leaves the leadership to others: {}", why);
       case UNREADY -> LOG.warn("this member is degraded, and is not ready: {}", why);
-      case DRAIN -> LOG.warn("this member is degraded, and sends its clients away: {}", why);
+      case DRAIN -> LOG.warn("this member is degraded, and drains its clients: {}", why);
     }
   }
 

@@ -40,7 +40,7 @@ public final class StopReasons {
     return new StopReason.Defect(failure);
   }
 
-  /// The exit code and the last words of a member that stops by itself.
+  /// The exit code and the termination message of a member that stops by itself.
   public static StartFailure explain(StopReason reason) {
     return switch (reason) {
       case StopReason.Removed() -> StartFailure.removed();

@@ -67,7 +67,7 @@ record ReplayedMember(ReadView view, HardState hardState, long appliedIndex) {
     }
   }
 
-  /// The time of the revision clock's last note. Every write that was acknowledged before it is
+  /// The time of the revision clock's last sample. Every write that was acknowledged before it is
   /// earlier in the log. The files' times say nothing: an election or a stop changes them.
   Optional<Instant> completeUntil() {
     return view.archive().newestSample().map(note -> Instant.ofEpochMilli(note.unixMillis()));

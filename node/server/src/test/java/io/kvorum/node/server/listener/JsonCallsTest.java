@@ -213,7 +213,7 @@ final class JsonCallsTest {
         .startsWith("HTTP/1.1 400 ");
   }
 
-  /// What two servers in a row could read differently is no request.
+  /// What two servers in a row could read differently is not a request.
   @Test
   void ambiguousLength_isRejected() throws IOException {
     assertThat(

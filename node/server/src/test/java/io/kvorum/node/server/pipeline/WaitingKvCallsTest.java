@@ -42,7 +42,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Calls that find the account full. The test plays Raft.
+/// Calls that find the pool full. The test plays Raft.
 final class WaitingKvCallsTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
   private static final int VALUE_BYTES = 100_000;

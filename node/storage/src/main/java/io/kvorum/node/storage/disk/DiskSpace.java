@@ -17,7 +17,7 @@ public record DiskSpace(long freeBytes, long totalBytes) {
     return totalBytes <= 0 ? PLENTY : new DiskSpace(file.getUsableSpace(), totalBytes);
   }
 
-  /// The free space that a member needs for its log, a flush and a merge of files.
+  /// The free space that a member needs for its log, a flush and a RocksDB compaction.
   public long marginBytes() {
     return Math.min(totalBytes / MARGINS_PER_DISK, MAX_MARGIN_BYTES);
   }

@@ -112,7 +112,7 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
 
           @Override
           public ChannelHandler newHandler(GrpcHttp2ConnectionHandler handler) {
-            // Members never wait for memory. The port has an account of its own.
+            // Members never wait for memory. The port has a pool of its own.
             MessageLengths.install(handler, maxMessageBytes, false);
             install(handler, timeSlices);
             return tls != null && plain

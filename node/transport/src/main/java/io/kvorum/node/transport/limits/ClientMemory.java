@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/// The one account of the memory that a process holds for its clients, whatever their protocol.
+/// The one pool of the memory that a process holds for its clients, whatever their protocol.
 ///
 /// | memory | examples | when it is short |
 /// |---|---|---|
@@ -28,11 +28,11 @@ import org.slf4j.LoggerFactory;
 /// | unsent | responses and events that a client has not taken | a connection that takes none is closed |
 /// | kept | streams, small requests, watchers, leases | less is left for the other two |
 ///
-/// Small work needs no reservation, so it never waits. If there is so much of it that the account
-/// is overdrawn by a third, the tenant that holds most loses a connection. All methods are
+/// Small work needs no reservation, so it never waits. If there is so much of it that the pool is
+/// over its limit by a third, the tenant that holds most loses a connection. All methods are
 /// thread-safe.
 public final class ClientMemory {
-  /// A connection may always reserve this much in all, so a modest client waits for nobody.
+  /// A connection may always reserve this much in all, so a light client waits for nobody.
   public static final long FREE_BYTES = 64 << 10;
 
   /// Work is rejected when it has waited this long. kube-apiserver gives its requests as long.
@@ -44,7 +44,7 @@ public final class ClientMemory {
   /// The heap that a process needs for its own work.
   private static final long OWN_BYTES = 46 << 20;
 
-  /// A connection that holds no more than this is not to blame for an overdraft.
+  /// A connection that holds no more than this is not to blame for an overrun.
   private static final long LIGHT_CLIENT_BYTES = 512 << 10;
 
   /// See [#hasItsShare].
@@ -121,7 +121,7 @@ public final class ClientMemory {
     this.later = later;
   }
 
-  /// Returns an account of half of the heap. A byte may be on the heap and in a network buffer at
+  /// Returns a pool of half of the heap. A byte may be on the heap and in a network buffer at
   /// once, and the JVM allows as much for those buffers as for the heap.
   public static ClientMemory ofHeap(int maxMessageBytes) {
     long heap = Runtime.getRuntime().maxMemory();
@@ -165,7 +165,7 @@ public final class ClientMemory {
     return share == null ? current().share() : share;
   }
 
-  /// The account at one moment. The first three are in bytes.
+  /// The pool at one moment. The first three are in bytes.
   ///
   /// @param waiting how many reservations wait
   /// @param closed how many connections were closed for their memory so far

@@ -82,7 +82,7 @@ final class ClientProgress {
     return ticksSinceTenth >= SLOW_TICKS;
   }
 
-  /// How much each of its unsent bytes counts in an overdraft. What it is taking leaves by itself.
+  /// How much each of its unsent bytes counts in an overrun. What it is taking leaves by itself.
   double blame() {
     return Math.clamp(
         4.0 * silentTicks / (isProven ? STALL_TICKS : SLOW_TICKS), isSlow() ? 0.25 : 0.01, 4.0);

@@ -94,7 +94,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// Whether `kept` may include a part of a large request.
   private volatile boolean isUploading;
 
-  /// Guarded by the account's lock.
+  /// Guarded by the pool's lock.
   long reserved;
 
   long reservedForPieces;
@@ -384,7 +384,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     execute(() -> schedule(attempt, RETRY_MILLIS + kept / KEPT_BYTES_PER_MILLI));
   }
 
-  // ---- For the account, under its lock
+  // ---- For the pool, under its lock
 
   long inTransit() {
     return reserved + reportedUnsent;

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// One thread at a time does the work, and any thread may close the reservation.
 public final class Reservation implements ResponseBudget, AutoCloseable {
-  /// Work up to this size takes nothing from the account, and does not contend for its lock.
+  /// Work up to this size takes nothing from the pool, and does not contend for its lock.
   public static final int SMALL_BYTES = 8 << 10;
 
   private static final long MAX_STEP_BYTES = 1 << 20;
@@ -31,7 +31,7 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
 
   private long limit = Long.MAX_VALUE;
 
-  /// The account's lock guards changes of the fields below.
+  /// The pool's lock guards changes of the fields below.
   private final AtomicLong granted = new AtomicLong();
 
   private volatile @Nullable Wait wait;
@@ -154,7 +154,7 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
   }
 
   /// Like [#await], for a message that is then sent whatever was granted. The little that slow
-  /// clients leave is not enough: the overdraft would close them.
+  /// clients leave is not enough: the overrun would close them.
   public void awaitWhole(long bytes, Runnable onTurn, @Nullable Runnable onDeadline) {
     await(new Wait(Math.min(bytes, memory.room() / 4 * 3), bytes, onTurn, onDeadline));
   }
@@ -212,7 +212,7 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
     }
   }
 
-  // ---- Under the account's lock
+  // ---- Under the pool's lock
 
   private void giveBack() {
     memory.dequeue(this);

@@ -50,7 +50,7 @@ public final class Methods {
     /// A response that does not fit is dropped, and the call runs again in its turn. Only for
     /// reads.
     REPEAT,
-    /// The response is counted, and left out if the account is overdrawn.
+    /// The response is counted, and left out if the pool is over its limit.
     COUNT
   }
 

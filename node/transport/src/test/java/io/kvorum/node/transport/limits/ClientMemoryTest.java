@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// The account, with a clock and checks that the test drives.
+/// The pool, with a clock and checks that the test drives.
 final class ClientMemoryTest {
   private static final int MEBIBYTE = 1 << 20;
   private static final long CAPACITY = 16 * MEBIBYTE;
@@ -275,7 +275,8 @@ final class ClientMemoryTest {
     assertThat(steady.channel.isOpen()).isTrue();
   }
 
-  /// Slow and deaf readers ask for far more than there is, and slow writers send a byte at a time.
+  /// Slow and stalled readers ask for far more than there is, and slow writers send a byte at a
+  /// time.
   private void slowCrowd(RandomGenerator random) {
     var moves = new LinkedHashMap<Client, Runnable>();
     for (int i = random.nextInt(1, 12); i > 0; i--) {

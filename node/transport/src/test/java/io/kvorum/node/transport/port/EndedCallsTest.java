@@ -167,7 +167,7 @@ final class EndedCallsTest {
       if (how.equals("garbage")) {
         socket
             .getOutputStream()
-            .write("this is no frame of HTTP/2".getBytes(StandardCharsets.UTF_8));
+            .write("this is not a frame of HTTP/2".getBytes(StandardCharsets.UTF_8));
         var _ = socket.getInputStream().readAllBytes();
       }
     }

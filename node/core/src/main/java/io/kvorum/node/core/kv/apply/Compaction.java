@@ -130,7 +130,7 @@ public final class Compaction {
         remove(change, pass, batch);
       }
     }
-    // The note of the revision before the first stays: it says when that state was reached.
+    // The sample of the revision before the first stays: it says when that state was reached.
     try (KvStore.Cursor notes =
         ArchiveRows.samples(
             reader,

@@ -179,7 +179,7 @@ final class StandbyWrite {
     leases.add(lease);
   }
 
-  /// The changes of one revision. They may not fit in memory, so each pass reads them anew.
+  /// The changes of one revision. They may not fit in memory, so each pass reads them again.
   private interface Changes {
     void forEach(Consumer<KeyValue> sink);
   }

@@ -5,7 +5,7 @@ package io.kvorum.node.core.kv.store;
 public final class WouldWaitException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /// Creates it without a stack trace, because it is no error.
+  /// Creates it without a stack trace, because it is not an error.
   public WouldWaitException() {
     super(null, null, false, false);
   }

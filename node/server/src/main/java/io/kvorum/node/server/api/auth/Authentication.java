@@ -28,7 +28,7 @@ public final class Authentication implements AutoCloseable {
 
   /// @param timeoutMillis how long a call waits for this member to apply its token
   /// @param appliedIndex the applied index at start
-  /// @param drainsClients whether the member is degraded and sends its clients away
+  /// @param drainsClients whether the member is degraded and drains its clients
   public Authentication(
       LatestView views,
       ClientMemory memory,

@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /// Logins that need no progress of this member. etcd's Go client logs in before each stream. Once
-/// it is sent away, it could not otherwise come back to renew its leases.
+/// it is drained, it could not otherwise come back to renew its leases.
 ///
 /// The password is checked against accounts that may be stale, so the leader confirms its hash. The
 /// member then judges its stale keys by its stale roles, as it does for a certificate. Root's

@@ -28,7 +28,7 @@ public final class OpenPeerPortWarning implements StateObserver {
     if (now && !enabled) {
       LOG.warn(
           "authentication is enabled, but the peer port requires no certificates, so"
-              + " anyone who reaches it has root's rights; set --peer-cert-file,"
+              + " anyone who reaches it has root's permissions; set --peer-cert-file,"
               + " --peer-key-file, --peer-trusted-ca-file and --peer-client-cert-auth, or"
               + " restrict the port to members");
     }

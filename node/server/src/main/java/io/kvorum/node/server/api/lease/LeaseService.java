@@ -243,7 +243,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
       @Override
       protected Outcome read(ReadView view, ResponseBudget room) {
-        // At the limit of leases this still fits in the least room that the account leaves.
+        // At the limit of leases this still fits in the least room that the pool leaves.
         if (!room.maybeTake(lessor.size() * LEASE_BYTES / 3)) {
           return new Outcome.AnswerTooLarge();
         }

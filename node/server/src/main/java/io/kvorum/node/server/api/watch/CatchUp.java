@@ -36,7 +36,7 @@ final class CatchUp {
   /// The hub's revision when the last read began.
   private long beganAt;
 
-  /// Whether the last read was for a wide revision. The two kinds of read take turns.
+  /// Whether the last read was for an oversized revision. The two kinds of read take turns.
   private boolean wasWide;
 
   /// The result of one read.
@@ -124,7 +124,7 @@ final class CatchUp {
     return true;
   }
 
-  /// Reads the next part of a wide revision, for watchers at the same position in it.
+  /// Reads the next part of an oversized revision, for watchers at the same position in it.
   private boolean maybeReadWide(WatchGroup group, WatcherList wide) {
     var chosen = new ArrayList<Watcher>();
     OversizedRevision place = null;
@@ -132,7 +132,7 @@ final class CatchUp {
     for (Watcher watcher : wide) {
       OversizedRevision at = watcher.wide();
       if (at == null) {
-        throw Invariant.unreachable("a wide watcher is at a wide revision");
+        throw Invariant.unreachable("a wide watcher is at an oversized revision");
       }
       boolean together =
           place == null || (at.revision() == place.revision() && at.nextSub() == place.nextSub());

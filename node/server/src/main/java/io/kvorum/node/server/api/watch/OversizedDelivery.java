@@ -20,7 +20,7 @@ final class OversizedDelivery {
     this.responses = responses;
   }
 
-  /// Sends or buffers the part of a wide revision that was just read.
+  /// Sends or buffers the part of an oversized revision that was just read.
   ///
   /// @param part the watcher's share of the events
   void takePart(

@@ -128,7 +128,8 @@ final class WatchResponses {
     WatchStream stream = watcher.stream();
     boolean previous = watcher.wantsPrevious();
     // A response without events tells the client that it has everything up to the header's
-    // revision. The empty last fragment of a wide revision must not claim more than that revision.
+    // revision. The empty last fragment of an oversized revision must not claim more than that
+    // revision.
     long atRevision = events.isEmpty() ? last : Math.max(revision, last);
     var encoded = new ArrayList<EncodedEvent>(events.size());
     long bytes = 0;

@@ -150,7 +150,7 @@ final class Watcher {
     ENDED
   }
 
-  /// Its progress through a wide revision, or null if it is not in one.
+  /// Its progress through an oversized revision, or null if it is not in one.
   @Nullable OversizedRevision wide() {
     return wide;
   }

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
 final class Watchers {
 
   /// The most watchers that share one page of events. Live events go out between two pages. But
-  /// each page reads a large revision anew, however few of its keys the watchers want.
+  /// each page reads a large revision again, however few of its keys the watchers want.
   static final int MAX_PER_PAGE = 2_048;
 
   private final WatchSource source;

@@ -82,7 +82,7 @@ record InitialCluster(Map<String, List<Url>> members, String token) {
     return MemberIds.cluster(members.keySet().stream().map(this::memberId).toList());
   }
 
-  /// The founding members in the order of their ids.
+  /// The initial members in the order of their ids.
   List<NamedMember> initialMembers() {
     return members.entrySet().stream()
         .map(member -> named(member.getKey(), member.getValue()))

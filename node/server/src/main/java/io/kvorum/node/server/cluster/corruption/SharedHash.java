@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 /// all compare at about the same time: after the cluster's start, and after a compaction.
 ///
 /// No member gets the same computation twice. So a comparison that confirms a mismatch reads every
-/// state anew.
+/// state again.
 final class SharedHash {
 
   /// A finished hash is shared for this many times as long as it took. That of a small state is

@@ -135,7 +135,7 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
                 reply.getIndex()));
   }
 
-  /// Asks a member to send its clients away, and waits this long for it.
+  /// Asks a member to drain its clients, and waits this long for it.
   public CompletableFuture<?> drain(MemberId member, long millis) {
     var request = DrainRequest.getDefaultInstance();
     return call(

@@ -41,7 +41,7 @@ public final class PeerNetwork {
   /// Hooks of the network into the member.
   ///
   /// @param onRemoved another member says that this one was removed
-  /// @param drain sends this member's clients away, because another is about to remove it
+  /// @param drain drains this member's clients, because another is about to remove it
   /// @param snapshotReaders whether a member is fetching a snapshot from this one
   public record Hooks(
       Runnable onRemoved,

@@ -28,7 +28,7 @@ import java.util.function.Predicate;
 public final class PeerTransport implements PeerSender {
   private static final long SIGN_INTERVAL_MILLIS = 1_000;
 
-  /// The limit of unknown peers: a whole cluster may have joined while this member was away.
+  /// The limit of unknown peers: a whole cluster may have joined while this member was down.
   private static final int MAX_UNKNOWN_PEERS = 7;
 
   private final Self self;

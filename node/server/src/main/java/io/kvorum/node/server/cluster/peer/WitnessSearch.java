@@ -64,7 +64,7 @@ final class WitnessSearch implements AutoCloseable {
               .getStatus()
           == ServingStatus.SERVING;
     } catch (StatusRuntimeException e) {
-      LOG.debug("{} is no witness", channel.authority(), e);
+      LOG.debug("{} is not a witness", channel.authority(), e);
       channel.resetConnectBackoff();
       return false;
     }

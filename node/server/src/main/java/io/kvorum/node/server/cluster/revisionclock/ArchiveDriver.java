@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 public final class ArchiveDriver {
   private static final Logger LOG = LoggerFactory.getLogger(ArchiveDriver.class);
 
-  /// While there is a hold, each look may take a sample.
+  /// While there is a hold, each poll may take a sample.
   private static final long POLL_MILLIS = 1_000;
 
   private static final int POLLS_PER_SAMPLE_WITHOUT_HOLD = 10;
