@@ -451,7 +451,11 @@ const zh: typeof en = {
   notAtomic: "此操作需要多个事务，客户端可能看到中间状态。",
   typeCount: (count) => `输入 ${count} 以确认`,
   bulkEdited: (done, skipped) => `已完成 ${done} 个，已跳过 ${skipped} 个。`,
-  dispositions: { CHANGED_AGAIN: "已被修改，或新名称已被占用", LEASE_ENDED: "的租约已结束", TOO_LARGE: "超出存储的大小限制" },
+  dispositions: {
+    CHANGED_AGAIN: "已被修改，或新名称已被占用",
+    LEASE_ENDED: "的租约已结束",
+    TOO_LARGE: "超出存储的大小限制",
+  },
 
   versions: "历史版本",
   versionAt: (version, revision) => `版本 ${version} · 修订版本 ${revision}`,
