@@ -123,8 +123,8 @@ spec:
                         pattern: ^[A-Za-z0-9][A-Za-z0-9_:/.-]*$
                         type: string
                       prefix:
-                        description: 'Directory in the bucket, such as prod/orders. Default:
-                          the top of the bucket.'
+                        description: 'Directory in the bucket, such as prod/orders.
+                          Default: the top of the bucket.'
                         maxLength: 512
                         pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
                         type: string

@@ -470,7 +470,8 @@ spec:
                                 pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                 type: string
                               subPath:
-                                description: 'Directory on the volume. Default: its top.'
+                                description: 'Directory on the volume. Default: its
+                                  top.'
                                 maxLength: 512
                                 pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
                                 type: string
@@ -1674,6 +1675,9 @@ spec:
                       minimum: 1.0
                       pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
                       x-kubernetes-int-or-string: true
+                    degradation:
+                      description: Evidence that the member is degraded.
+                      type: string
                     healthy:
                       description: True if the member responds and has a leader.
                       type: boolean
@@ -1708,9 +1712,6 @@ spec:
                       - Voter
                       - Learner
                       - None
-                      type: string
-                    degradation:
-                      description: Evidence that the member is degraded.
                       type: string
                     version:
                       description: Version that the member reports.

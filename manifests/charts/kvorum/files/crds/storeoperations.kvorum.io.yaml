@@ -677,8 +677,9 @@ spec:
               type:
                 description: MoveLeader transfers leadership to another voting member.
                   ReplaceMember replaces a voting member with a new member on a new
-                  volume. RecoverQuorum restarts a cluster that has lost its quorum, from the data of one member. Restore replaces the data of
-                  a cluster in place. CutOver opens a standby for writes.
+                  volume. RecoverQuorum restarts a cluster that has lost its quorum,
+                  from the data of one member. Restore replaces the data of a cluster
+                  in place. CutOver opens a standby for writes.
                 enum:
                 - MoveLeader
                 - ReplaceMember
