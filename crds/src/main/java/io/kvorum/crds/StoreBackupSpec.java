@@ -23,7 +23,8 @@ public record StoreBackupSpec(
         @JsonPropertyDescription("The StoreCluster to back up. It must be in the same namespace.")
         ObjectRef clusterRef,
     @Required
-        @JsonPropertyDescription("Where the backups are kept. Each cluster ID gets a directory there.")
+        @JsonPropertyDescription(
+            "Where the backups are kept. Each cluster ID gets a directory there.")
         BackupDestination destination,
     @JsonPropertyDescription("Customizes the Jobs, on top of the StoreCluster's spec.job.")
         @Nullable JobSpec job,

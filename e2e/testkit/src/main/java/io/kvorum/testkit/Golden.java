@@ -52,7 +52,8 @@ public final class Golden {
               .sorted()
               .map(file ->
                   DynamicTest.dynamicTest(
-                      directory.relativize(file).toString(), () -> script(file, interpreters.get())))
+                      directory.relativize(file).toString(),
+                      () -> script(file, interpreters.get())))
               .toList();
       if (tests.isEmpty()) {
         throw new IllegalStateException("no golden script below " + directory);

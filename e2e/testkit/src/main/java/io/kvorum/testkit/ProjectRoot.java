@@ -17,7 +17,8 @@ public final class ProjectRoot {
       at = at.getParent();
     }
     if (at == null) {
-      throw new IllegalStateException("no directory with the launcher 'kvorum' at or above " + named);
+      throw new IllegalStateException(
+          "no directory with the launcher 'kvorum' at or above " + named);
     }
     return at;
   }

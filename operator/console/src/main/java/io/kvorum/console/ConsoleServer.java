@@ -160,7 +160,8 @@ public final class ConsoleServer implements AutoCloseable {
     try {
       answer = call(exchange, name);
     } catch (ClientFailure | Rejection e) {
-      Rejection rejection = e instanceof ClientFailure failure ? Rejection.of(failure) : (Rejection) e;
+      Rejection rejection =
+          e instanceof ClientFailure failure ? Rejection.of(failure) : (Rejection) e;
       status = rejection.kind.status;
       answer = Map.of("error", rejection.kind, "details", String.valueOf(rejection.getMessage()));
     }
@@ -177,7 +178,8 @@ public final class ConsoleServer implements AutoCloseable {
     ConsoleSessions.Session session =
         found.orElseThrow(() ->
             new Rejection(
-                config.storeLogin() ? Rejection.Kind.LOGIN_NEEDED : Rejection.Kind.SESSION_ENDED, ""));
+                config.storeLogin() ? Rejection.Kind.LOGIN_NEEDED : Rejection.Kind.SESSION_ENDED,
+                ""));
     if (name.equals("logout")) {
       sessions.end(session);
       return Map.of();

@@ -61,7 +61,8 @@ public record Forecast(List<Entry> entries, End end, String why) {
     var cluster = new ClusterModel(desired, observed);
     var entries = new ArrayList<Entry>();
     if (!observed.standby().cutOvers().isEmpty()) {
-      return new Forecast(entries, End.UNKNOWN, remediation(observed.standby().cutOvers().getFirst()));
+      return new Forecast(
+          entries, End.UNKNOWN, remediation(observed.standby().cutOvers().getFirst()));
     }
     for (int pass = 0; pass < MOST_PASSES; pass++) {
       ObservedState state = cluster.observe();

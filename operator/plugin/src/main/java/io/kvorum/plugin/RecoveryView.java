@@ -129,7 +129,11 @@ record RecoveryView(
                 new Backup(name, false, number(last.revision()), StatusView.cell(last.time()))),
         Stream.ofNullable(status.verified())
             .map(verification ->
-                new Backup(name, true, number(verification.revision()), StatusView.cell(verification.time()))));
+                new Backup(
+                    name,
+                    true,
+                    number(verification.revision()),
+                    StatusView.cell(verification.time()))));
   }
 
   private static long number(@Nullable Long revision) {

@@ -2,8 +2,8 @@ package io.kvorum.operator.backup;
 
 import io.fabric8.kubernetes.api.model.Condition;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
-import io.kvorum.crds.BackupVerification;
 import io.kvorum.crds.BackupType;
+import io.kvorum.crds.BackupVerification;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreBackupScheduleStatus;
@@ -64,7 +64,8 @@ public final class BackupMetrics {
         (each, series) ->
             series.add(
                 verification(each)
-                    .map(verification -> GoDuration.parse(verification.restoreDuration()).toMillis() / 1000.0)
+                    .map(verification ->
+                        GoDuration.parse(verification.restoreDuration()).toMillis() / 1000.0)
                     .orElse(0.0)));
     gauge(
         "kvorum_backup_unarchived_revisions",

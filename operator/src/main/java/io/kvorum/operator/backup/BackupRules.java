@@ -192,7 +192,8 @@ final class BackupRules {
     }
     Finding finding =
         Objects.requireNonNullElse(
-            obstacle, new Finding(Reason.JOB_REJECTED, "the Job is rejected: " + facts.rejection()));
+            obstacle,
+            new Finding(Reason.JOB_REJECTED, "the Job is rejected: " + facts.rejection()));
     Instant since =
         Objects.requireNonNullElse(
             SavedStatus.of(backup).startTime(),

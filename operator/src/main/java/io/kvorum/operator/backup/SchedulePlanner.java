@@ -274,7 +274,9 @@ public final class SchedulePlanner {
       return Optional.empty();
     }
     if (type == BackupType.VERIFIED) {
-      return settings.next(type, served).map(time -> coverage.verification() == null ? served : time);
+      return settings
+          .next(type, served)
+          .map(time -> coverage.verification() == null ? served : time);
     }
     boolean idle =
         observed.revision().isPresent()

@@ -1,7 +1,7 @@
 package io.kvorum.operator.backup;
 
-import io.kvorum.crds.BackupVerification;
 import io.kvorum.crds.BackupType;
+import io.kvorum.crds.BackupVerification;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
@@ -167,7 +167,8 @@ public final class ScheduleStatusBuilder {
           false,
           new Finding(Reason.NOT_YET_VERIFIED, "no backup of this cluster has been verified yet"));
     } else {
-      conditions.add(ConditionType.VERIFIED, true, new Finding(Reason.HASH_MATCH, proven(verification)));
+      conditions.add(
+          ConditionType.VERIFIED, true, new Finding(Reason.HASH_MATCH, proven(verification)));
     }
   }
 

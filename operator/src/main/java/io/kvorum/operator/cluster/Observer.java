@@ -595,7 +595,8 @@ public final class Observer {
     boolean slow = now.isAfter(PodMapper.readinessSince(pod).plus(PodMapper.SLOW_TO_START));
     return PodMapper.messageOf(pod)
         .filter(_ -> !answers && !PodMapper.awaitsVolume(pod, now))
-        .or(() -> PodMapper.terminationMessage(pod, now).filter(_ -> !answers && !PodMapper.isReady(pod)))
+        .or(() ->
+            PodMapper.terminationMessage(pod, now).filter(_ -> !answers && !PodMapper.isReady(pod)))
         .or(() -> slow && PodMapper.isBeingCreated(pod) ? latestWarning(pod) : Optional.empty())
         .or(() -> PodMapper.otherContainer(pod, slow));
   }

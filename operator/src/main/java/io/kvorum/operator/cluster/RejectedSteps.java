@@ -86,7 +86,9 @@ public final class RejectedSteps {
       repeats.remove(step);
     } else if (isUndone(step, now)) {
       return count(
-          step, new StepOutcome.Rejected("another controller or a webhook keeps undoing this"), now);
+          step,
+          new StepOutcome.Rejected("another controller or a webhook keeps undoing this"),
+          now);
     }
     if (outcome instanceof StepOutcome.Conflict(String why)) {
       return conflicts.merge(step, 1, Integer::sum) < MOST_CONFLICTS

@@ -322,7 +322,8 @@ public final class StepExecutor {
             .getMetadata()
             .getResourceVersion()
             .equals(seen.getMetadata().getResourceVersion())) {
-      return new StepOutcome.NotApplied("StoreMember " + save.member() + " changed in the meantime");
+      return new StepOutcome.NotApplied(
+          "StoreMember " + save.member() + " changed in the meantime");
     }
     if (!save.record().peerUrl().equals(save.before().peerUrl())) {
       recordScheme(namespace, save.member(), save.record());

@@ -165,7 +165,8 @@ public final class RecordRules {
           StoreMemberRecord.Outage.extend(before, s.observed().now(), false),
           s.diagnose(listed).why());
     }
-    boolean isWell = !member.isDegraded() && (listed.healthy() || (before == null && !isDown(member)));
+    boolean isWell =
+        !member.isDegraded() && (listed.healthy() || (before == null && !isDown(member)));
     if (isWell || s.hibernates()) {
       return whenHealthy;
     }

@@ -105,7 +105,8 @@ public final class SpaceRules {
   }
 
   /// Why no member may restart with the desired quota: it is lower, and the data would not fit.
-  public static Optional<String> quotaRejection(DesiredState desired, List<ObservedMember> members) {
+  public static Optional<String> quotaRejection(
+      DesiredState desired, List<ObservedMember> members) {
     DesiredState.Quota quota = desired.quota();
     return members.stream()
         .map(ObservedMember::space)

@@ -95,7 +95,11 @@ public record ClusterRecord(
   }
 
   public ClusterRecord begin(
-      ChangeType type, String target, Instant now, String reason, @Nullable Degradation degradation) {
+      ChangeType type,
+      String target,
+      Instant now,
+      String reason,
+      @Nullable Degradation degradation) {
     long id = lastOperationId + 1;
     var begun = new Operation(id, type, target, now, reason, degradation);
     return new ClusterRecord(

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.crds.BackupVerification;
 import io.kvorum.crds.BackupType;
+import io.kvorum.crds.BackupVerification;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
@@ -120,8 +120,7 @@ final class ScheduleSimulation {
             List.copyOf(runs),
             null);
     ScheduleDecision decision =
-        SchedulePlanner.next(
-            settings, StoreStates.read(state, "u", ScheduleState.class), observed);
+        SchedulePlanner.next(settings, StoreStates.read(state, "u", ScheduleState.class), observed);
     state = new StoreState();
     state.setSpec(StoreStates.spec("u", decision.memory()));
     status = ScheduleStatusBuilder.of(settings, observed, decision, status);

@@ -237,7 +237,8 @@ final class PlannerSimulationTest {
                 .from(20),
             new Bug("a volume that is being deleted is not left", BuggyPlanners::ofDeletedVolumes)
                 .shownBy("last step: Done"),
-            new Bug("a rejected write is tried again and again", BuggyPlanners::ofRejections).from(12),
+            new Bug("a rejected write is tried again and again", BuggyPlanners::ofRejections)
+                .from(12),
             new Bug("nobody asks whether the next Pod is taken", BuggyPlanners::ofTheNextPod),
             new Bug("time in which nobody looked counts", BuggyPlanners::ofPauses)
                 .shownBy("was waited for")
@@ -331,7 +332,8 @@ final class PlannerSimulationTest {
                     BuggyPlanners::withoutLostNodes)
                 .shownBy("not true")
                 .from(23))
-        .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> assertFound(bug, RoutineFaults::run)));
+        .map(
+            bug -> DynamicTest.dynamicTest(bug.name(), () -> assertFound(bug, RoutineFaults::run)));
   }
 
   static Step sound(DesiredState desired, ObservedState observed) {

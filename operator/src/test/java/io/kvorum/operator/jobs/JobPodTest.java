@@ -122,7 +122,8 @@ final class JobPodTest {
         .get()
         .asString()
         .endsWith("spec.job.podTemplate.spec.serviceAccountName");
-    assertThat(job(strict, "", "podTemplate: {spec: {nodeSelector: {a: b}}}").rejection()).isEmpty();
+    assertThat(job(strict, "", "podTemplate: {spec: {nodeSelector: {a: b}}}").rejection())
+        .isEmpty();
     assertThat(
             job(new PodPolicy("store", List.of("store"), true, false, "local"), MEMBERS, "")
                 .rejection())

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.crds.BackupVerification;
 import io.kvorum.crds.BackupType;
+import io.kvorum.crds.BackupVerification;
 import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;

@@ -51,7 +51,9 @@ final class PodMapperTest {
                 .formatted(
                     state.restarts(),
                     state.problem(),
-                    PodMapper.messageOf(pod).or(() -> PodMapper.terminationMessage(pod, NOW)).orElse(""))
+                    PodMapper.messageOf(pod)
+                        .or(() -> PodMapper.terminationMessage(pod, NOW))
+                        .orElse(""))
                 .strip())
         .isEqualTo(expected);
   }

@@ -267,7 +267,8 @@ final class AdminClientIT {
     }
   }
 
-  private static MemberEndpoint.Certificates secret(Path directory, String name) throws IOException {
+  private static MemberEndpoint.Certificates secret(Path directory, String name)
+      throws IOException {
     return new MemberEndpoint.Certificates(
         "demo-client",
         Map.of(

@@ -266,7 +266,8 @@ final class UserRulesTest {
       store.addUsersBuilder().setName(name + "~1");
       StoredAccounts stored = StoredAccounts.of(store.setEnabled(true).build());
 
-      assertThat(AccountRules.permissions(stored, new Grant(name, true, List.of(), null))).isEmpty();
+      assertThat(AccountRules.permissions(stored, new Grant(name, true, List.of(), null)))
+          .isEmpty();
       assertThat(AuthRules.undeclared(stored, Set.of()).orElseThrow().message())
           .contains(name + "~1");
     }
@@ -751,11 +752,13 @@ final class UserRulesTest {
     addImported("app", "app~2");
     String named = "credentials: {passwordSecretRef: {name: old}, rotation: %d}";
 
-    assertThat(rejection(next("", user("own", "app", named.formatted(0))))).contains("was imported");
+    assertThat(rejection(next("", user("own", "app", named.formatted(0)))))
+        .contains("was imported");
     assertThat(next("", user("own", "app", named.formatted(2))))
         .isInstanceOf(AccountStep.Update.class);
     store.getUsersBuilder(0).setNoPassword(true);
-    assertThat(rejection(next("", user("own", "app", named.formatted(2))))).contains("was imported");
+    assertThat(rejection(next("", user("own", "app", named.formatted(2)))))
+        .contains("was imported");
   }
 
   @Test

@@ -29,7 +29,8 @@ record DebianPackage(String name, String description, Path file) {
     throw new ImageBuildException(file + " has no data.tar.xz");
   }
 
-  private void unpack(InputStream data, Path directory, Predicate<String> wanted) throws IOException {
+  private void unpack(InputStream data, Path directory, Predicate<String> wanted)
+      throws IOException {
     var tar = new TarArchiveInputStream(data, "UTF-8");
     for (var entry = tar.getNextEntry(); entry != null; entry = tar.getNextEntry()) {
       Path target = directory.resolve(entry.getName()).normalize();

@@ -14,8 +14,7 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
-/// The programs of an image: unchanged jars, native libraries, AOT caches, and the JVM's
-/// arguments.
+/// The programs of an image: unchanged jars, native libraries, AOT caches, and the JVM's arguments.
 ///
 /// @param project the checkout
 /// @param built the directory of its last build
@@ -99,7 +98,6 @@ record ProgramFiles(Path project, Path built) {
     words.add(project.resolve("packaging/images/finish.sh").toString());
     words.addAll(List.of(root.toString(), "/" + Image.HOME, training.toString()));
     words.addAll(image.programs());
-    Subprocess.run(
-        "create the AOT caches of " + image + " (--training none skips them)", words);
+    Subprocess.run("create the AOT caches of " + image + " (--training none skips them)", words);
   }
 }

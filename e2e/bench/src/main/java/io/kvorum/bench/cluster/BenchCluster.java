@@ -102,7 +102,8 @@ public final class BenchCluster implements AutoCloseable {
     }
     Runtime.getRuntime().addShutdownHook(hook);
     try {
-      certificates = system.tls() ? Optional.of(new BenchCertificates(directory)) : Optional.empty();
+      certificates =
+          system.tls() ? Optional.of(new BenchCertificates(directory)) : Optional.empty();
       security = certificates.map(BenchCertificates::client).orElseGet(SecurityOptions::new);
       IntStream.range(0, size).forEach(_ -> peers.add(system.peerUrl(freePort())));
       long begun = System.nanoTime();
@@ -195,7 +196,8 @@ public final class BenchCluster implements AutoCloseable {
 
   /// Saves a snapshot of the first member with `etcdctl`. Returns the seconds that it took.
   public double saveSnapshot() {
-    var command = new ArrayList<>(List.of("etcdctl", "snapshot", "save", directory + "/snapshot.db"));
+    var command =
+        new ArrayList<>(List.of("etcdctl", "snapshot", "save", directory + "/snapshot.db"));
     command.add("--endpoints=" + system.clientUrl(endpoints.getFirst()));
     certificates.ifPresent(files -> command.addAll(files.etcdctlFlags()));
     return secondsToRun(command);

@@ -20,7 +20,8 @@ public final class MemoryGroup implements AutoCloseable {
       directory.toFile().deleteOnExit();
       boolean unified = Files.exists(directory.resolve("memory.max"));
       Files.writeString(
-          directory.resolve(unified ? "memory.max" : "memory.limit_in_bytes"), Long.toString(bytes));
+          directory.resolve(unified ? "memory.max" : "memory.limit_in_bytes"),
+          Long.toString(bytes));
       Path swap = directory.resolve(unified ? "memory.swap.max" : "memory.swappiness");
       if (Files.exists(swap)) {
         Files.writeString(swap, "0");

@@ -57,8 +57,7 @@ final class TrialSeries {
       while (next.isPresent()) {
         // A restart would take up most of a search's short trial.
         SystemTrials.Trial trial =
-            measure(
-                new TrialPlan(next.getAsInt(), settings.duration(), TIMEOUT, !settings.find()));
+            measure(new TrialPlan(next.getAsInt(), settings.duration(), TIMEOUT, !settings.find()));
         trials.add(trial);
         ProgressLine.say("  " + KubernetesTable.progress(trial));
         search = search.after(next.getAsInt(), trial.result().passed());

@@ -109,7 +109,9 @@ class KubernetesTrialIT {
 
     KubernetesTable table =
         run.onSystems(
-            List.of(SystemUnderTest.parse("etcd=" + Program.tools().resolve("etcd"))), 3, directory);
+            List.of(SystemUnderTest.parse("etcd=" + Program.tools().resolve("etcd"))),
+            3,
+            directory);
 
     assertThat(table.json().at("/systems/0/trials/0/residentMegabytes").asDouble())
         .as(table.text())

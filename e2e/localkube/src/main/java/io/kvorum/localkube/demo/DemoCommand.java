@@ -42,7 +42,8 @@ public final class DemoCommand implements Callable<Integer> {
     KubernetesPrograms programs = KubernetesPrograms.find(spec.commandLine().getErr()::println);
     Path directory = Files.createTempDirectory("kvorum-demo");
     out.println("starting Kubernetes");
-    var kubernetes = new LocalKube(directory, programs, LocalKube.DEFAULT_NODES, /* warmsUp= */ false);
+    var kubernetes =
+        new LocalKube(directory, programs, LocalKube.DEFAULT_NODES, /* warmsUp= */ false);
     var closed = new AtomicBoolean();
     Thread atExit = Thread.ofPlatform().unstarted(() -> leave(kubernetes, directory, closed));
     Runtime.getRuntime().addShutdownHook(atExit);

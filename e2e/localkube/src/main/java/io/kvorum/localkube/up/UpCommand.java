@@ -84,7 +84,8 @@ public final class UpCommand implements Callable<Integer> {
     }
     KubernetesPrograms programs = KubernetesPrograms.find(err::println);
     return detach
-        ? Detached.start(directory, arguments(directory), Duration.ofSeconds(waitSeconds), out(), err)
+        ? Detached.start(
+            directory, arguments(directory), Duration.ofSeconds(waitSeconds), out(), err)
         : run(directory, programs);
   }
 

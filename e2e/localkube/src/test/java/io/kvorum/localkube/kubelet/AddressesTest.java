@@ -17,7 +17,8 @@ final class AddressesTest {
   void clustersSideBySide_haveSubnetsOfTheirOwn_andLeaveTestsTheirs(@TempDir Path directory) {
     for (int seed = 0; seed < 50; seed++) {
       try (var one = new Addresses(directory.resolve("one" + seed), new SplittableRandom(seed));
-          var other = new Addresses(directory.resolve("other" + seed), new SplittableRandom(seed))) {
+          var other =
+              new Addresses(directory.resolve("other" + seed), new SplittableRandom(seed))) {
         int first = subnet(one);
         assertThat(first).isNotEqualTo(subnet(other)).matches(net -> net < 64 || net > 191);
       }

@@ -111,7 +111,8 @@ final class ChartsIT {
 
   private static List<String> texts(String directory) throws IOException {
     var texts = new ArrayList<String>();
-    try (Stream<Path> files = Files.list(Chart.OPERATOR.directory().resolve("files/" + directory))) {
+    try (Stream<Path> files =
+        Files.list(Chart.OPERATOR.directory().resolve("files/" + directory))) {
       for (Path file : files.toList()) {
         texts.add(Files.readString(file));
       }

@@ -51,7 +51,8 @@ final class ClockJumpIT {
           .doesNotContainPattern("Unauthenticated.* [1-9]")
           .contains("etcd_server_leader_changes_seen_total 1\n");
       ctl(leader, "get", "key", "--rev=1");
-      assertThat(leader.program().errors() + follower.program().errors()).doesNotContain("is degraded");
+      assertThat(leader.program().errors() + follower.program().errors())
+          .doesNotContain("is degraded");
     }
   }
 

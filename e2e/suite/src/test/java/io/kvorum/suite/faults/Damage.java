@@ -45,7 +45,8 @@ final class Damage {
         .orElseThrow();
   }
 
-  private static List<Path> files(Path directory, String beginning, String ending) throws IOException {
+  private static List<Path> files(Path directory, String beginning, String ending)
+      throws IOException {
     try (Stream<Path> files = Files.list(directory)) {
       return files
           .filter(file -> file.getFileName().toString().startsWith(beginning))
@@ -125,7 +126,8 @@ final class Damage {
       for (Path file : files.toList()) {
         Path target = to.resolve(tree.relativize(file));
         if (Files.isDirectory(file)) {
-          var permissions = PosixFilePermissions.asFileAttribute(Files.getPosixFilePermissions(file));
+          var permissions =
+              PosixFilePermissions.asFileAttribute(Files.getPosixFilePermissions(file));
           Files.createDirectories(target, permissions);
         } else {
           copyWithoutZeroes(file, target);

@@ -79,15 +79,18 @@ final class DegradedMemberIT {
       cluster.network().isolate(degraded.name());
       awaitWrites(cluster, cluster.member(cluster.indexOf(degraded) + 1));
       client.finish();
-      assertThat(page(degraded, "/readyz")).contains("this member is degraded: it has been cut off");
-      assertThat(page(degraded, "/metrics")).contains("kvorum_member_degraded{symptom=\"partitioned\"} 1");
+      assertThat(page(degraded, "/readyz"))
+          .contains("this member is degraded: it has been cut off");
+      assertThat(page(degraded, "/metrics"))
+          .contains("kvorum_member_degraded{symptom=\"partitioned\"} 1");
       return client.timeWithoutWrites();
     }
   }
 
   @Test
   @Tag("nightly")
-  void waitingWrite_isRepeatedElsewhereBeforeItsTimeout(@TempDir Path directory) throws IOException {
+  void waitingWrite_isRepeatedElsewhereBeforeItsTimeout(@TempDir Path directory)
+      throws IOException {
     try (var cluster = new FaultyCluster(directory, 3);
         LoadBalancer balancer = preferring(cluster, cluster.start().follower())) {
       MemberProcess degraded = cluster.follower();
@@ -173,7 +176,8 @@ final class DegradedMemberIT {
 
   @Test
   @Tag("nightly")
-  void loneClientWithAPassword_keepsItsLeaseOnAHungDisk(@TempDir Path directory) throws IOException {
+  void loneClientWithAPassword_keepsItsLeaseOnAHungDisk(@TempDir Path directory)
+      throws IOException {
     try (var cluster = new FaultyCluster(directory, 3)) {
       MemberProcess degraded = cluster.start().follower();
       String only = "--endpoints=" + degraded.endpoint();
@@ -275,7 +279,8 @@ final class DegradedMemberIT {
 
   @Test
   @Tag("nightly")
-  void loneClientWithAPassword_keepsItsWatchInAPartition(@TempDir Path directory) throws IOException {
+  void loneClientWithAPassword_keepsItsWatchInAPartition(@TempDir Path directory)
+      throws IOException {
     try (var cluster = new FaultyCluster(directory, 3)) {
       MemberProcess degraded = cluster.start().follower();
       String only = "--endpoints=" + degraded.endpoint();
@@ -348,7 +353,8 @@ final class DegradedMemberIT {
 
   @Test
   @Tag("nightly")
-  void formerRoot_staysOutWhenAStaleMemberLeavesTheLadder(@TempDir Path directory) throws IOException {
+  void formerRoot_staysOutWhenAStaleMemberLeavesTheLadder(@TempDir Path directory)
+      throws IOException {
     try (var cluster = new FaultyCluster(directory, 3)) {
       MemberProcess degraded = cluster.start().follower();
       MemberProcess leader = cluster.leader();
@@ -496,7 +502,8 @@ final class DegradedMemberIT {
 
   @Test
   @Tag("nightly")
-  void clientOfOnlyAMemberWithABlockedPort_keepsItsLock(@TempDir Path directory) throws IOException {
+  void clientOfOnlyAMemberWithABlockedPort_keepsItsLock(@TempDir Path directory)
+      throws IOException {
     try (var cluster = new FaultyCluster(directory, 3);
         var client = new SteadyGoClient(cluster.start().leader().endpoint(), "--ttl=10")) {
       cluster.network().blockPort(cluster.leader().name());
@@ -573,7 +580,8 @@ final class DegradedMemberIT {
       var locks = LockGrpc.newBlockingStub(other.channel());
       ByteString key = locks.lock(LOCK).getKey();
       try (Program _ =
-          Program.command("etcdctl", "--endpoints=" + degraded.endpoint(), "lock", "lock").start()) {
+          Program.command("etcdctl", "--endpoints=" + degraded.endpoint(), "lock", "lock")
+              .start()) {
         Await.until("it waits for the lock", BOUND, () -> revision(cluster, degraded) == 3);
         cluster.network().blockPort(degraded.name());
         var _ = locks.unlock(UnlockRequest.newBuilder().setKey(key).build());
@@ -597,7 +605,8 @@ final class DegradedMemberIT {
       var locks = LockGrpc.newBlockingStub(other.channel());
       ByteString key = locks.lock(LOCK).getKey();
       try (Program _ =
-          Program.command("etcdctl", "--endpoints=" + degraded.endpoint(), "lock", "lock").start()) {
+          Program.command("etcdctl", "--endpoints=" + degraded.endpoint(), "lock", "lock")
+              .start()) {
         Await.until("it waits for the lock", BOUND, () -> revision(cluster, degraded) == 3);
         try (Program _ = delaySyncs(degraded, "300s")) {
           try (var _ = new SteadyGoClient(sound.endpoint())) {

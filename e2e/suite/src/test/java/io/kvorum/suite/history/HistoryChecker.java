@@ -1,9 +1,9 @@
 package io.kvorum.suite.history;
 
+import io.kvorum.suite.history.RecordedOperation.CompareFailed;
 import io.kvorum.suite.history.RecordedOperation.Guard;
 import io.kvorum.suite.history.RecordedOperation.Put;
 import io.kvorum.suite.history.RecordedOperation.Read;
-import io.kvorum.suite.history.RecordedOperation.CompareFailed;
 import io.kvorum.suite.history.RecordedOperation.Rejected;
 import io.kvorum.suite.history.RecordedOperation.Row;
 import io.kvorum.suite.history.RecordedOperation.Seen;

@@ -2,10 +2,10 @@ package io.kvorum.suite.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.suite.history.RecordedOperation.CompareFailed;
 import io.kvorum.suite.history.RecordedOperation.Guard;
 import io.kvorum.suite.history.RecordedOperation.Put;
 import io.kvorum.suite.history.RecordedOperation.Read;
-import io.kvorum.suite.history.RecordedOperation.CompareFailed;
 import io.kvorum.suite.history.RecordedOperation.Rejected;
 import io.kvorum.suite.history.RecordedOperation.Row;
 import io.kvorum.suite.history.RecordedOperation.Seen;
@@ -240,7 +240,8 @@ final class HistoryCheckerTest {
     assertThat(instead(SET_B, at(10, Write.swapping("k", "b", 0), new Written(3, 0))))
         .anyMatch(violation -> violation.startsWith("written though a guard"));
     Row a = new Row("k", "a", 2, 0);
-    assertThat(instead(SET_B, at(10, Write.swapping("k", "b", 1), new CompareFailed(2, List.of(a)))))
+    assertThat(
+            instead(SET_B, at(10, Write.swapping("k", "b", 1), new CompareFailed(2, List.of(a)))))
         .anyMatch(violation -> violation.startsWith("rejected but written"));
     assertThat(with(at(12, Write.swapping("k", "n", 2), new CompareFailed(2, List.of(a)))))
         .anyMatch(violation -> violation.startsWith("rejected though"));

@@ -72,7 +72,8 @@ final class HostileClientsIT {
   @Test
   void whateverComes_theMemberGoesOn() throws Exception {
     try (var cluster = new MemberCluster(Product.KVORUM, directory, 1).start()) {
-      var client = new HostileClient(directory, List.of(URI.create("http://" + cluster.endpoints())));
+      var client =
+          new HostileClient(directory, List.of(URI.create("http://" + cluster.endpoints())));
       Seeds.forEach(
           SEEDS,
           random -> {

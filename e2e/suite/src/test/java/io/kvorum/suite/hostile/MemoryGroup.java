@@ -59,7 +59,9 @@ final class MemoryGroup implements AutoCloseable {
 
   @Override
   public String toString() {
-    return megabytes + " MB" + (directory.isPresent() ? " in a control group" : " as the JVM is told");
+    return megabytes
+        + " MB"
+        + (directory.isPresent() ? " in a control group" : " as the JVM is told");
   }
 
   @Override

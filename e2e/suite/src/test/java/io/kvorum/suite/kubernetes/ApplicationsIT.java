@@ -119,7 +119,8 @@ final class ApplicationsIT {
     kubernetes.applyCluster("large", "");
     kubernetes.awaitSettled("large", 3, BOUND);
     try (var api =
-        new ApiServerProcess(directory.resolve("registry"), Map.of(), kubernetes.service("large"))) {
+        new ApiServerProcess(
+            directory.resolve("registry"), Map.of(), kubernetes.service("large"))) {
       byte[] value = new byte[500_000];
       new SplittableRandom(1).nextBytes(value);
       Path file =

@@ -150,7 +150,8 @@ final class BackupFailuresIT {
                 .formatted(kubernetes.namespace(), cluster));
     for (String key : List.of("tls.crt", "tls.key")) {
       Files.write(
-          directory.resolve(key), Base64.getDecoder().decode(secret.path("data").path(key).asText()));
+          directory.resolve(key),
+          Base64.getDecoder().decode(secret.path("data").path(key).asText()));
     }
     return BackupFixture.etcdctl("https://" + endpoint, command)
         .with("--cert=tls.crt", "--key=tls.key", "--insecure-skip-tls-verify")

@@ -210,7 +210,8 @@ final class CertificatesIT {
   /// A curl with the certificate that the operator has made for applications.
   private static Program.Launch application(Path directory) throws IOException {
     for (String key : List.of("ca.crt", "tls.crt", "tls.key")) {
-      Files.write(directory.resolve(key), Base64.getDecoder().decode(field("secure-client-app", key)));
+      Files.write(
+          directory.resolve(key), Base64.getDecoder().decode(field("secure-client-app", key)));
     }
     return curl(directory);
   }

@@ -28,7 +28,8 @@ final class FeatureLevelIT {
     try {
       kubernetes.applyCluster(NAME, SPEC);
       kubernetes.awaitSettled(NAME, 1, ClusterFixture.SETTLES);
-      Kubernetes.await("the status has a level", ClusterFixture.SETTLES, () -> level(kubernetes) > 0);
+      Kubernetes.await(
+          "the status has a level", ClusterFixture.SETTLES, () -> level(kubernetes) > 0);
       assertThat(level(kubernetes)).as("the capped level").isEqualTo(CAP);
 
       kubernetes.patch(NAME, "{\"config\":{\"maxFeatureLevel\":null}}");

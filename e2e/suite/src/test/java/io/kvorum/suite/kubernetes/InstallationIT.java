@@ -30,8 +30,8 @@ final class InstallationIT {
   private static final String PLAINTEXT = "spec: {replicas: 1, tls: {peer: {source: None}}}";
 
   @Test
-  void helm_keepsTheDataThroughAnUninstall_andKustomizeAndTheExamplesAreTaken(@TempDir Path directory)
-      throws IOException {
+  void helm_keepsTheDataThroughAnUninstall_andKustomizeAndTheExamplesAreTaken(
+      @TempDir Path directory) throws IOException {
     try (var kubernetes = LocalKubernetes.start(directory.resolve("state"), "--no-operator")) {
       assertCannotStart(
           kubernetes.kubeconfig(), "these CRDs are not installed: storeclusters.kvorum.io, ");

@@ -91,7 +91,8 @@ final class LifecycleIT {
     String path =
         "/apis/kvorum.io/v1beta1/namespaces/%s/storeoperations/replace"
             .formatted(kubernetes.namespace());
-    Kubernetes.await("it is begun", ClusterFixture.SETTLES, () -> kubernetes.get(path).has("status"));
+    Kubernetes.await(
+        "it is begun", ClusterFixture.SETTLES, () -> kubernetes.get(path).has("status"));
     kubernetes.killOperator();
     Kubernetes.await(
         "it has succeeded",

@@ -158,7 +158,8 @@ final class LiveMigrationIT {
       kubernetes.apply("StoreUser", "later", "clusterRef: {name: new}");
       trial.awaitReason("storeusers/later", "AsExpected");
       assertThat(
-              Kubernetes.mustSucceed(BackupFixture.etcdctl(trial.awaitEndpoint("new"), "user list")))
+              Kubernetes.mustSucceed(
+                  BackupFixture.etcdctl(trial.awaitEndpoint("new"), "user list")))
           .contains("app");
     }
   }

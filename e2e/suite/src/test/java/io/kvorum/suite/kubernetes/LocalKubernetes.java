@@ -213,6 +213,7 @@ class LocalKubernetes extends Kubernetes {
 
   /// Waits until no process is left of it.
   void awaitNothingRuns() {
-    Await.until("no process is left of " + stateDirectory, COMMAND_BOUND, () -> processes().isEmpty());
+    Await.until(
+        "no process is left of " + stateDirectory, COMMAND_BOUND, () -> processes().isEmpty());
   }
 }

@@ -47,7 +47,8 @@ final class MigrationRollbackIT {
       EtcdRollback.awaitCluster(client, 2);
 
       String commands =
-          EtcdRollback.commands("Rolling back on Kubernetes").replace("default", kubernetes.namespace());
+          EtcdRollback.commands("Rolling back on Kubernetes")
+              .replace("default", kubernetes.namespace());
       Program.Result mistaken = run(commands.replace("/data/etcd", "/data"));
       assertThat(mistaken.errors()).contains("correct DATA_DIR");
       Kubernetes.mustSucceed(client(host, "etcdctl --user=root:first put still open"));

@@ -36,7 +36,8 @@ final class OperatorLoadIT {
   private static final Duration BOUND = ClusterFixture.SETTLES.plusSeconds(5L * CLUSTERS);
 
   @Test
-  void operator_repairsOneCluster_whileATenthIsUnreachable(@TempDir Path directory) throws Exception {
+  void operator_repairsOneCluster_whileATenthIsUnreachable(@TempDir Path directory)
+      throws Exception {
     try (var kubernetes = LocalKubernetes.start(directory.resolve("state"), "--no-sample");
         var client =
             new KubernetesClientBuilder()

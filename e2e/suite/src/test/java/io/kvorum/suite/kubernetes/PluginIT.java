@@ -93,7 +93,8 @@ final class PluginIT {
     Kubernetes.await(
         "it has failed",
         BOUND,
-        () -> kubernetes.kubectl("get", "kvo", "astray").matches("(?s).*Failed +ClusterNotFound.*"));
+        () ->
+            kubernetes.kubectl("get", "kvo", "astray").matches("(?s).*Failed +ClusterNotFound.*"));
   }
 
   /// The operator's Events are the plan's steps. An election may add or save a move of the lead,

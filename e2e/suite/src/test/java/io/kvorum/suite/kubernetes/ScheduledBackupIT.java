@@ -116,7 +116,9 @@ final class ScheduledBackupIT {
       trial.awaitSaved("minutely", atTime);
       Instant time = Instant.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
       Kubernetes.await(
-          "the time is past", BackupFixture.BOUND, () -> Instant.now().isAfter(time.plusSeconds(1)));
+          "the time is past",
+          BackupFixture.BOUND,
+          () -> Instant.now().isAfter(time.plusSeconds(1)));
 
       long earlier = store.put("mark", "earlier", 0);
       etcdctl(
@@ -212,7 +214,8 @@ final class ScheduledBackupIT {
   private static void requireUsers(String endpoint) {
     etcdctl(endpoint, "auth enable", "--user=alice:wonder get mark");
     Program.Result write =
-        BackupFixture.etcdctl(endpoint, "--user=alice:wonder put mark mine").run(BackupFixture.BOUND);
+        BackupFixture.etcdctl(endpoint, "--user=alice:wonder put mark mine")
+            .run(BackupFixture.BOUND);
     assertThat(write.errors()).contains("permission denied");
     etcdctl(endpoint, "--user=root:secret auth disable");
   }

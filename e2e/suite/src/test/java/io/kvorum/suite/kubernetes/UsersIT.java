@@ -255,7 +255,8 @@ final class UsersIT {
         "late",
         "app",
         "permissions: [{prefix: /app/}], credentials: {passwordSecretRef: {name: given}}");
-    assertThat(trial.awaitReason("storeusers/app", "ClusterNotFound")).contains("StoreCluster late");
+    assertThat(trial.awaitReason("storeusers/app", "ClusterNotFound"))
+        .contains("StoreCluster late");
     trial.applyCluster("late", "auth: {rootPasswordSecretRef: {name: chart}}");
     kubernetes.awaitCondition("late", "Stalled", "Secret chart does not exist");
     try (var anybody = client("late", Map.of("endpoints", "http://late-client:2379"))) {

@@ -72,7 +72,8 @@ record ClusterSetup(int members, boolean tls, Root root, boolean proxied) {
   MemberCluster start(Product product, Path directory) throws Exception {
     MemberCluster cluster =
         tls
-            ? MemberCluster.withTls(product, directory, members, new Certificates(directory), proxied)
+            ? MemberCluster.withTls(
+                product, directory, members, new Certificates(directory), proxied)
             : MemberCluster.plain(product, directory, members, proxied);
     try {
       cluster.start("--bcrypt-cost=4");

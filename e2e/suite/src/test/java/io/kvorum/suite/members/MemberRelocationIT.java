@@ -69,7 +69,8 @@ final class MemberRelocationIT {
     MemberProcess moved = cluster.newMember(old.name() + "-moved");
     cluster.members().remove(moved);
     Program.Result copy =
-        Program.command("cp", "-a", old.dataDirectory().toString(), moved.dataDirectory().toString())
+        Program.command(
+                "cp", "-a", old.dataDirectory().toString(), moved.dataDirectory().toString())
             .run(BOUND);
     assertThat(copy.errors()).isEmpty();
     retried(cluster, "member", "update", id, "--peer-urls=" + moved.peerUrl());

@@ -272,7 +272,8 @@ final class ProxyIT {
 
   @Test
   void namespace_isBeforeEveryKeyOfTheMembers() {
-    try (var inside = new ProxyProcess(directory).start(cluster.endpoints(), "--namespace=tenant/");
+    try (var inside =
+            new ProxyProcess(directory).start(cluster.endpoints(), "--namespace=tenant/");
         var client = new StoreClient(inside.endpoint());
         var member = direct()) {
       var _ = member.put("tenan", "below");

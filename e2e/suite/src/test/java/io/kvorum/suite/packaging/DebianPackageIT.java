@@ -129,7 +129,8 @@ final class DebianPackageIT {
     assertThat(root.resolve("usr/bin/etcdutl")).isSymbolicLink();
     for (String name : List.of("etcd", "etcdctl", "etcdutl")) {
       Path target = Files.readSymbolicLink(root.resolve("etc/alternatives/" + name));
-      Path link = Files.createSymbolicLink(tempDir.resolve(name), Path.of(root + target.toString()));
+      Path link =
+          Files.createSymbolicLink(tempDir.resolve(name), Path.of(root + target.toString()));
       Program.Result version =
           Program.command(link.toString(), name.equals("etcd") ? "--version" : "version")
               .environment("JAVA_HOME", System.getProperty("java.home"))

@@ -24,7 +24,8 @@ final class WalkthroughHost implements AutoCloseable {
     2379, 2380, 12380, 13000, 22379, 22380, 23000, 23790, 32379, 32380, 42379, 42380, 53001
   };
   private static final Duration START_BOUND = Duration.ofMinutes(2);
-  private static final List<String> DIRECTORIES = List.of("/opt/etcd", "/etc/etcd", "/var/lib/etcd");
+  private static final List<String> DIRECTORIES =
+      List.of("/opt/etcd", "/etc/etcd", "/var/lib/etcd");
 
   private final String name;
   private final String address;

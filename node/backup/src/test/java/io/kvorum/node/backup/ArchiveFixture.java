@@ -121,7 +121,8 @@ final class ArchiveFixture {
   }
 
   Catalog catalog() {
-    return ClusterDirectory.parse(destination, timeline.isEmpty() ? ModelStore.CLUSTER_ID : timeline)
+    return ClusterDirectory.parse(
+            destination, timeline.isEmpty() ? ModelStore.CLUSTER_ID : timeline)
         .orElseThrow()
         .list();
   }

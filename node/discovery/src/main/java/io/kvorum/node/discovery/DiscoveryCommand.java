@@ -121,7 +121,8 @@ public final class DiscoveryCommand {
   private static HttpServer server(FlagValues flags, boolean secure) throws ClientFailure {
     ClientEndpoint where = ClientConfig.endpoint(flags.text("listen-addr"));
     if (where.isUnix()) {
-      throw ClientFailure.badArguments("--listen-addr=%s must be host:port".formatted(where.text()));
+      throw ClientFailure.badArguments(
+          "--listen-addr=%s must be host:port".formatted(where.text()));
     }
     var address = new InetSocketAddress(where.host(), where.port());
     try {

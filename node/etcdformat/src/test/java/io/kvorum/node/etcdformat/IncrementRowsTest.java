@@ -120,7 +120,8 @@ final class IncrementRowsTest {
     private void backUp(String archive) {
       try (ReadView view = member.kv.view()) {
         Chain chain = chains.get(archive);
-        boolean isRejected = chain != null && view.archive().rejection(chain.revision() + 1) != null;
+        boolean isRejected =
+            chain != null && view.archive().rejection(chain.revision() + 1) != null;
         assertThat(isRejected && !hasTightBounds).as("a generous hold was not kept").isFalse();
         Chain next =
             chain == null || isRejected

@@ -108,7 +108,9 @@ final class Node {
       if (known.exists()) {
         return forward(known.read());
       }
-      return config.proxy().mode() == V2ProxyConfig.Mode.OFF ? runMember() : forward(initialMembers());
+      return config.proxy().mode() == V2ProxyConfig.Mode.OFF
+          ? runMember()
+          : forward(initialMembers());
     } catch (IOException e) {
       return ProcessExit.logReason(
           StartFailure.ofDisk("cannot use the data directory " + config.dataDirectory(), e));

@@ -282,7 +282,8 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     void awaitOpen() {
-      Await.until(name + " is open for clients", BOUND, () -> listeners != null && listeners.isOpen());
+      Await.until(
+          name + " is open for clients", BOUND, () -> listeners != null && listeners.isOpen());
     }
 
     boolean isRunning() {

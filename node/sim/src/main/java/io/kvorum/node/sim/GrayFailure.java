@@ -191,7 +191,8 @@ final class GrayFailure {
         "a member that is slow, idle or no worse than its peers keeps renewing",
         fault);
     if (process.machine != victim || fault.rule == Rule.NO_STEP) {
-      Invariant.check(step == Step.HEALTHY, "only a degraded minority takes a step", process.verdict());
+      Invariant.check(
+          step == Step.HEALTHY, "only a degraded minority takes a step", process.verdict());
       return;
     }
     boolean steady = lasts ? step.isAtLeast(reached) : step == reached || step == Step.HEALTHY;

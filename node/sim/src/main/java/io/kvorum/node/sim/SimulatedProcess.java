@@ -444,7 +444,9 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
                 .formatted(forward.commands().size(), forward.sequence());
         case PeerMessage.ForwardMembership forward ->
             "forwards a membership change (number %d)".formatted(forward.sequence());
-        case PeerMessage.NotProposed _, PeerMessage.ChangeRejected _, PeerMessage.SnapshotFailed _ ->
+        case PeerMessage.NotProposed _,
+            PeerMessage.ChangeRejected _,
+            PeerMessage.SnapshotFailed _ ->
             message.toString();
       };
     }

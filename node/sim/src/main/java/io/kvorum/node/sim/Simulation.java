@@ -138,7 +138,8 @@ public final class Simulation {
       initialMembers.add(
           new MemberRecord(new MemberId(i), urls(i), false, MemberRecord.Attributes.UNPUBLISHED));
     }
-    initialMembers.forEach(initialMember -> machines.add(new SimulatedMachine(initialMember.id(), initialMembers, this)));
+    initialMembers.forEach(initialMember ->
+        machines.add(new SimulatedMachine(initialMember.id(), initialMembers, this)));
     machines.forEach(SimulatedMachine::start);
   }
 

@@ -66,7 +66,9 @@ final class Conditions {
         stall != null ? stall : asExpected("no action is required"));
     addAvailable(list);
     Finding degraded =
-        memberProblem == null && !cluster.hasQuorum() && settings.replicas() > 0 ? stall : memberProblem;
+        memberProblem == null && !cluster.hasQuorum() && settings.replicas() > 0
+            ? stall
+            : memberProblem;
     list.add(
         ConditionType.DEGRADED,
         degraded != null,

@@ -7,9 +7,9 @@ import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.MixedStores;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
-import io.kvorum.operator.model.Remediation;
 import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.RecoveryRecord;
+import io.kvorum.operator.model.Remediation;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.VolumeState;
 import io.kvorum.operator.recovery.RecoveryRequests;
@@ -144,7 +144,8 @@ public record Stall(Reason reason, String why, Optional<ObservedMember> member) 
 
   private static Optional<Stall> ofMembers(Situation s) {
     return s.observed().members().stream()
-        .filter(m -> (!m.seesLeader() || m.isDegraded()) && m.record().phase() != MemberPhase.REMOVED)
+        .filter(
+            m -> (!m.seesLeader() || m.isDegraded()) && m.record().phase() != MemberPhase.REMOVED)
         .filter(m -> m.seed() || m.record().memberId() != null || s.isCanary(m))
         .filter(m -> Stream.ofNullable(s.listingOf(m)).noneMatch(s::isToBeReplaced))
         .map(s::remediation)

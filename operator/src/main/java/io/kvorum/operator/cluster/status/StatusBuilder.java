@@ -218,7 +218,9 @@ public final class StatusBuilder {
             .map(each -> each.diagnosis().why())
             .orElse(
                 member.record().phase() == MemberPhase.REMOVED ? member.record().reason() : null),
-        member.isDegraded() && member.health() instanceof MemberHealth.Up up ? up.degradation() : null,
+        member.isDegraded() && member.health() instanceof MemberHealth.Up up
+            ? up.degradation()
+            : null,
         details.version(),
         details.node(),
         details.databaseBytes() == 0 ? null : size(member.name(), details.databaseBytes()),

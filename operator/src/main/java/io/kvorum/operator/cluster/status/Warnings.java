@@ -34,8 +34,8 @@ final class Warnings {
             keptVolumes(cluster),
             Optional.ofNullable(cluster.result().undeclared()).filter(_ -> wasRestored(cluster)),
             SuspensionRules.rejection(settings.desired(), cluster.observed())
-                .map(
-                    why -> new Finding(Reason.SUSPENSION_REJECTED, "spec.suspendedMembers: " + why)),
+                .map(why ->
+                    new Finding(Reason.SUSPENSION_REJECTED, "spec.suspendedMembers: " + why)),
             zones.stream()
                 .findFirst()
                 .map(_ ->

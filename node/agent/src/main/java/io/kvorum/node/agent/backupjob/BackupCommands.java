@@ -167,7 +167,8 @@ public final class BackupCommands {
       report.put("hash", verification.hash());
       report.say(
           "Revision %d was restored in %s s, and has the store's hash %d."
-              .formatted(verification.revision(), verification.restoreSeconds(), verification.hash()));
+              .formatted(
+                  verification.revision(), verification.restoreSeconds(), verification.hash()));
     }
     report.say(
         "Saved %s revision %d (%s) at %s"
@@ -195,7 +196,8 @@ public final class BackupCommands {
     BackupName last = replayed.retrieved().route().all().getLast();
     var report = new ArchiveReport();
     report.put("kind", "None");
-    describe(report, catalog.manifest(last).orElseThrow(), catalog.directory().uri(last.dataObject()));
+    describe(
+        report, catalog.manifest(last).orElseThrow(), catalog.directory().uri(last.dataObject()));
     report.put("hash", replayed.hash().hash());
     report.put("restoreSeconds", replayed.restoreSeconds());
     report.put(ArchiveSummary.of(catalog));

@@ -80,7 +80,10 @@ final class CatalogCommands {
           .ifPresent(verification ->
               report.say(
                   "Revision %d was verified at %s, and restored in %s s."
-                      .formatted(verification.revision(), verification.time(), verification.restoreSeconds())));
+                      .formatted(
+                          verification.revision(),
+                          verification.time(),
+                          verification.restoreSeconds())));
       report.warn(
           catalog.backups().stream().flatMap(name -> catalog.doubt(name).stream()).toList());
       if (!newest.equals(Optional.of(last))) {

@@ -8,7 +8,8 @@ import java.util.Optional;
 ///
 /// @param restorable the backups whose state can be restored, oldest first
 /// @param verified the newest proof
-public record ArchiveSummary(List<BackupName> restorable, Optional<BackupManifest.Verification> verified) {
+public record ArchiveSummary(
+    List<BackupName> restorable, Optional<BackupManifest.Verification> verified) {
 
   public static ArchiveSummary of(Catalog catalog) {
     Optional<BackupManifest.Verification> verified =

@@ -378,6 +378,8 @@ public final class Catalog {
         ("%s belongs to \"%s\", as %s says; use another destination, or take this one over"
                 + " (--adopt) if that owner is gone")
             .formatted(
-                directory.uri(), owner(claim), directory.uri(ClusterDirectory.numbered(OWNER, claim))));
+                directory.uri(),
+                owner(claim),
+                directory.uri(ClusterDirectory.numbered(OWNER, claim))));
   }
 }

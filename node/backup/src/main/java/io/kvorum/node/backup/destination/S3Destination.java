@@ -177,7 +177,10 @@ final class S3Destination implements Destination {
     Instant limit = Instant.now().minus(olderThan);
     String directory = bucket.address().prefix();
     ListMultipartUploadsRequest request =
-        ListMultipartUploadsRequest.builder().bucket(bucket.name()).prefix(directory + prefix).build();
+        ListMultipartUploadsRequest.builder()
+            .bucket(bucket.name())
+            .prefix(directory + prefix)
+            .build();
     ListMultipartUploadsResponse page =
         bucket
             .attempts("list the uploads in", prefix)

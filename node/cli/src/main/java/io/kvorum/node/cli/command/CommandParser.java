@@ -183,7 +183,8 @@ public final class CommandParser {
     return new Request.Run(new ParsedCommand(command, flags, arguments, beforeDash));
   }
 
-  private Setting longFlag(String word, Deque<String> rest, List<String> plain) throws ClientFailure {
+  private Setting longFlag(String word, Deque<String> rest, List<String> plain)
+      throws ClientFailure {
     int equals = word.indexOf('=');
     String name = equals < 0 ? word.substring(2) : word.substring(2, equals);
     FlagSpec flag = flag(name, plain);

@@ -40,8 +40,10 @@ public final class GlobalFlags {
               ClientConfig.COMMAND_TIMEOUT,
               "timeout of a command, including connecting"),
           duration("dial-timeout", ClientConfig.DIAL_TIMEOUT, "timeout of one connection attempt"),
-          duration("keepalive-time", ClientConfig.KEEPALIVE_TIME, "interval between keepalive pings"),
-          duration("keepalive-timeout", ClientConfig.KEEPALIVE_TIMEOUT, "timeout of a keepalive ping"),
+          duration(
+              "keepalive-time", ClientConfig.KEEPALIVE_TIME, "interval between keepalive pings"),
+          duration(
+              "keepalive-timeout", ClientConfig.KEEPALIVE_TIMEOUT, "timeout of a keepalive ping"),
           FlagSpec.number("max-request-bytes", "maximum request size; 0 means 2 MiB"),
           FlagSpec.number("max-recv-bytes", "maximum response size; 0 means 2 GiB"),
           FlagSpec.toggle("debug", "print the flags and the client's log to stderr"),

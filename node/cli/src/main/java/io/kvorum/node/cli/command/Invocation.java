@@ -102,7 +102,8 @@ public final class Invocation implements AutoCloseable {
   }
 
   /// See [Client#write].
-  public <Q, R> R write(MethodDescriptor<Q, R> method, Q request) throws ClientFailure, IOException {
+  public <Q, R> R write(MethodDescriptor<Q, R> method, Q request)
+      throws ClientFailure, IOException {
     return client().write(method, request);
   }
 
@@ -112,7 +113,8 @@ public final class Invocation implements AutoCloseable {
   }
 
   /// Prints a response in the chosen format. The simple format prints `lines` instead.
-  public void print(Message response, List<String> lines) throws ClientFailure, ConsoleOutput.Closed {
+  public void print(Message response, List<String> lines)
+      throws ClientFailure, ConsoleOutput.Closed {
     format.print(new Printout.Text(response, lines));
   }
 

@@ -70,7 +70,8 @@ public final class Revert {
 
   private void undo(List<KeyDifference> differences) throws ClientFailure, IOException {
     List<KeyDifference> wanted = differences.stream().filter(this::isWanted).toList();
-    Optional<Disposition> disposition = wanted.isEmpty() ? Optional.of(Disposition.KEPT) : commit(wanted);
+    Optional<Disposition> disposition =
+        wanted.isEmpty() ? Optional.of(Disposition.KEPT) : commit(wanted);
     if (disposition.isEmpty()) {
       undo(differences.subList(0, differences.size() / 2));
       undo(differences.subList(differences.size() / 2, differences.size()));
@@ -86,7 +87,8 @@ public final class Revert {
   }
 
   /// Returns the fate of all these keys, or empty if they must be tried apart.
-  private Optional<Disposition> commit(List<KeyDifference> differences) throws ClientFailure, IOException {
+  private Optional<Disposition> commit(List<KeyDifference> differences)
+      throws ClientFailure, IOException {
     boolean isSingle = differences.size() == 1;
     try {
       TxnResponse response = store.commit(transaction(differences));

@@ -15,8 +15,8 @@ final class Escalation {
   /// The time to see whether giving up the leadership was enough.
   private static final long HAND_OVER_MILLIS = 3_000;
 
-  /// How long a member is unready before it drains its clients. The kubelet's probe and the
-  /// Service must drop it in this time, or the clients come back.
+  /// How long a member is unready before it drains its clients. The kubelet's probe and the Service
+  /// must drop it in this time, or the clients come back.
   private static final long UNREADY_MILLIS = 4_000;
 
   /// A probe that waited fails with the verdict, the overdue one next, and a third within a second.

@@ -20,8 +20,8 @@ public record Verdict(
   public static final Verdict HEALTHY =
       new Verdict(Step.HEALTHY, Optional.empty(), false, 0, false, false);
 
-  /// Clients come back until their load balancer has dropped the member. So they are drained
-  /// again, after pauses that double, for about a minute.
+  /// Clients come back until their load balancer has dropped the member. So they are drained again,
+  /// after pauses that double, for about a minute.
   public static final int LAST_ROUND = 6;
 
   /// How long a witness's word counts.

@@ -375,7 +375,9 @@ final class Leader implements Role {
     Peer best = null;
     for (Peer peer : peers) {
       boolean fit =
-          raft.membership().isVoter(peer.id) && peer.isRecentlyActive() && !raft.isDegraded(peer.id);
+          raft.membership().isVoter(peer.id)
+              && peer.isRecentlyActive()
+              && !raft.isDegraded(peer.id);
       if (fit
           && (best == null
               || peer.match() > best.match()

@@ -51,7 +51,9 @@ final class ReconfigurationRules {
     if (started(_ -> true) < quorumAfter) {
       return Optional.of(MembershipRejection.NOT_ENOUGH_STARTED);
     }
-    return inContact() < quorumAfter ? Optional.of(MembershipRejection.UNHEALTHY) : Optional.empty();
+    return inContact() < quorumAfter
+        ? Optional.of(MembershipRejection.UNHEALTHY)
+        : Optional.empty();
   }
 
   /// The learner counts as started: it follows the leader's log.

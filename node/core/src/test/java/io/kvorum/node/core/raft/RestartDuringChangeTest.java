@@ -106,7 +106,9 @@ final class RestartDuringChangeTest {
         member.raft.tick();
         sentMessages.addAll(member.drain());
       }
-      for (SentMessage sentMessage = sentMessages.poll(); sentMessage != null; sentMessage = sentMessages.poll()) {
+      for (SentMessage sentMessage = sentMessages.poll();
+          sentMessage != null;
+          sentMessage = sentMessages.poll()) {
         Member to = members.get((int) sentMessage.envelope().to().value() - 1);
         to.raft.step(sentMessage.from(), sentMessage.envelope().message());
         sentMessages.addAll(to.drain());
@@ -131,7 +133,8 @@ final class RestartDuringChangeTest {
               new Entry(TERM, CHANGE_INDEX, EntryType.MEMBERSHIP, change.encode()),
               Entry.empty(TERM, CHANGE_INDEX + 1));
       raft = start(before);
-      var append = new Message.Append(TERM, BOOTSTRAPPED, entries.subList(0, disk.entries), disk.commit);
+      var append =
+          new Message.Append(TERM, BOOTSTRAPPED, entries.subList(0, disk.entries), disk.commit);
       raft.step(new MemberId(id.value() == 1 ? 2 : 1), append);
       List<SentMessage> _ = drain();
       raft = start(before);

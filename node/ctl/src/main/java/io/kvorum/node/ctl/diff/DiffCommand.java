@@ -12,8 +12,8 @@ import io.kvorum.node.client.keys.KeyDifference;
 import io.kvorum.node.client.keys.KeyMergeJoin;
 import io.kvorum.node.client.keys.KeyPager;
 import io.kvorum.node.client.keys.KeySpan;
-import io.kvorum.node.client.keys.Revert;
 import io.kvorum.node.client.keys.RemoteStore;
+import io.kvorum.node.client.keys.Revert;
 import io.kvorum.node.client.keys.SortedKeys;
 import io.kvorum.node.etcdformat.BackupContents;
 import io.kvorum.node.etcdformat.BackupFile;
@@ -110,7 +110,8 @@ public final class DiffCommand {
     }
     try (BackupFile file = BackupFile.open(path)) {
       if (!file.hasHash()) {
-        throw ClientFailure.error(path + " does not end with its hash: it is truncated, or no backup");
+        throw ClientFailure.error(
+            path + " does not end with its hash: it is truncated, or no backup");
       }
       file.requireHash();
       BoltFile database = BoltFile.open(file);

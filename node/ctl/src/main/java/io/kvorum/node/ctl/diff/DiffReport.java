@@ -80,7 +80,8 @@ final class DiffReport {
     long deleted = count(KeyDifference.Kind.DELETED);
     if (json == null) {
       String undone =
-          "; %d undone, %d kept, %d skipped".formatted(undone(), count(Disposition.KEPT), skipped());
+          "; %d undone, %d kept, %d skipped"
+              .formatted(undone(), count(Disposition.KEPT), skipped());
       output.line(
           "%d added, %d changed, %d deleted from revision %d to %d%s"
               .formatted(added, changed, deleted, from, to, revert ? undone : ""));
@@ -100,7 +101,9 @@ final class DiffReport {
   }
 
   long skipped() {
-    return count(Disposition.CHANGED_AGAIN) + count(Disposition.LEASE_ENDED) + count(Disposition.TOO_LARGE);
+    return count(Disposition.CHANGED_AGAIN)
+        + count(Disposition.LEASE_ENDED)
+        + count(Disposition.TOO_LARGE);
   }
 
   private long count(Enum<?> what) {

@@ -109,7 +109,8 @@ final class V2BackupCommand {
               return FileVisitResult.SKIP_SUBTREE;
             }
             Files.createDirectories(
-                to.resolve(from.relativize(directory)), PosixFilePermissions.asFileAttribute(PRIVATE));
+                to.resolve(from.relativize(directory)),
+                PosixFilePermissions.asFileAttribute(PRIVATE));
             return FileVisitResult.CONTINUE;
           }
 

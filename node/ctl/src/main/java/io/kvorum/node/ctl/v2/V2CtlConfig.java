@@ -55,7 +55,8 @@ record V2CtlConfig(
     endpoints = List.copyOf(endpoints);
   }
 
-  static V2CtlConfig of(FlagValues flags, Console console) throws ClientFailure, ConsoleOutput.Closed {
+  static V2CtlConfig of(FlagValues flags, Console console)
+      throws ClientFailure, ConsoleOutput.Closed {
     for (FlagSpec flag : FLAGS) {
       String variable = flag.variable();
       String value = console.environment().getOrDefault(variable, "");

@@ -99,7 +99,8 @@ final class V2MemberCommands {
         }
       }
       if (members.stream().noneMatch(member -> member.id().equals(id))) {
-        throw ClientFailure.error("Couldn't find a member in the cluster with an ID of " + id + ".");
+        throw ClientFailure.error(
+            "Couldn't find a member in the cluster with an ID of " + id + ".");
       }
       done(client.send(Request.json("DELETE", "/v2/members/" + id, ""), true));
       invocation.console().output().line("Removed member " + id + " from cluster");

@@ -135,7 +135,8 @@ final class V2WatchCommands {
         console.errors().line(command.getFirst() + " exited with code " + exitCode);
       }
     } catch (ChildProcess.CannotStart e) {
-      throw ClientFailure.error("exec: " + GoText.quote(command.getFirst()) + ": cannot be started");
+      throw ClientFailure.error(
+          "exec: " + GoText.quote(command.getFirst()) + ": cannot be started");
     }
   }
 }

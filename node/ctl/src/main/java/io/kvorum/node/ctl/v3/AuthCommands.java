@@ -286,7 +286,8 @@ public final class AuthCommands {
     printRole(invocation, invocation.argument(0));
   }
 
-  private static void printRole(Invocation invocation, String name) throws ClientFailure, IOException {
+  private static void printRole(Invocation invocation, String name)
+      throws ClientFailure, IOException {
     var request = AuthRoleGetRequest.newBuilder().setRole(name).build();
     AuthRoleGetResponse role = invocation.write(AuthGrpc.getRoleGetMethod(), request);
     invocation.print(role, PermissionText.lines(name, role.getPermList()));
@@ -311,7 +312,8 @@ public final class AuthCommands {
           case "write" -> Permission.Type.WRITE;
           case "readwrite" -> Permission.Type.READWRITE;
           case String _ ->
-              throw ClientFailure.badArguments("invalid permission type: " + invocation.argument(1));
+              throw ClientFailure.badArguments(
+                  "invalid permission type: " + invocation.argument(1));
         };
     Permission range = range(invocation, 2);
     String role = invocation.argument(0);
@@ -353,7 +355,8 @@ public final class AuthCommands {
       throw ClientFailure.badArguments("--from-key and --prefix flags are mutually exclusive");
     }
     if (arguments.size() > from + (prefix || fromKey ? 1 : 2)) {
-      throw ClientFailure.badArguments("unexpected endkey argument with --prefix or --from-key flag");
+      throw ClientFailure.badArguments(
+          "unexpected endkey argument with --prefix or --from-key flag");
     }
     KeySpan range = KeySpan.of(arguments.subList(from, arguments.size()), prefix, fromKey);
     return Permission.newBuilder().setKey(range.start()).setRangeEnd(range.end()).build();

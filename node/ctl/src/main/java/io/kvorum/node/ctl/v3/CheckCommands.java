@@ -184,7 +184,8 @@ public final class CheckCommands {
             (after - before) / BYTES_A_MEGABYTE));
   }
 
-  private static double memory(Invocation invocation, String when) throws ClientFailure, IOException {
+  private static double memory(Invocation invocation, String when)
+      throws ClientFailure, IOException {
     ClientEndpoint first = invocation.settings().endpoints().getFirst();
     double bytes =
         new MetricProbe(invocation.settings(), "process_resident_memory_bytes").read(first);

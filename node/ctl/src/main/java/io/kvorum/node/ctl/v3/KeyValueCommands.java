@@ -116,7 +116,8 @@ public final class KeyValueCommands {
     invocation.println("compacted revision " + revision);
   }
 
-  static RangeRequest rangeRequest(FlagValues flags, List<ByteString> arguments) throws ClientFailure {
+  static RangeRequest rangeRequest(FlagValues flags, List<ByteString> arguments)
+      throws ClientFailure {
     var request =
         RangeRequest.newBuilder()
             .setLimit(flags.number("limit"))
@@ -184,7 +185,8 @@ public final class KeyValueCommands {
     }
     boolean ignoreValue = flags.on("ignore-value");
     if (ignoreValue && arguments.size() > 1) {
-      throw ClientFailure.badArguments("put command needs only 1 argument when 'ignore-value' is set");
+      throw ClientFailure.badArguments(
+          "put command needs only 1 argument when 'ignore-value' is set");
     }
     if (arguments.size() > 2) {
       throw ClientFailure.badArguments(

@@ -99,7 +99,8 @@ final class LeaseRenewer {
 
   /// Renews until the lease is gone, and returns the last response. Returns null if the stream
   /// breaks.
-  private @Nullable LeaseKeepAliveResponse renewForever() throws ClientFailure, ConsoleOutput.Closed {
+  private @Nullable LeaseKeepAliveResponse renewForever()
+      throws ClientFailure, ConsoleOutput.Closed {
     signals.clear();
     StreamObserver<LeaseKeepAliveRequest> requests = open(client);
     while (true) {

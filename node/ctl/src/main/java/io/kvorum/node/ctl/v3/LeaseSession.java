@@ -48,7 +48,8 @@ final class LeaseSession implements AutoCloseable {
   }
 
   /// Grants a lease. The calling thread is interrupted when the session ends.
-  static LeaseSession begin(Invocation invocation, long ttlSeconds) throws ClientFailure, IOException {
+  static LeaseSession begin(Invocation invocation, long ttlSeconds)
+      throws ClientFailure, IOException {
     var request = LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();
     Client client = invocation.client();
     var granted = client.write(LeaseGrpc.getLeaseGrantMethod(), request);

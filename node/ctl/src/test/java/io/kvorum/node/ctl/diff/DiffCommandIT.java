@@ -126,7 +126,8 @@ final class DiffCommandIT {
           assertThat(read(prefix)).isEqualTo(expected);
           ObjectNode report = JsonTrees.parseObject(output);
           assertThat((long) JsonTrees.objects(report, "changes").size())
-              .isEqualTo(JsonTrees.number(report, "reverted") + JsonTrees.number(report, "skipped"));
+              .isEqualTo(
+                  JsonTrees.number(report, "reverted") + JsonTrees.number(report, "skipped"));
         });
   }
 

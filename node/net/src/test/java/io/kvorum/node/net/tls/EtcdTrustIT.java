@@ -122,7 +122,8 @@ final class EtcdTrustIT {
     var server = new Chain("ca trusted ; server names=IP:127.0.0.1", "");
     write("trusted.crt", authorities);
     write("server.crt", server.shown());
-    Files.writeString(directory.resolve("server.key"), pem("PRIVATE KEY", server.key().getEncoded()));
+    Files.writeString(
+        directory.resolve("server.key"), pem("PRIVATE KEY", server.key().getEncoded()));
     String address = Loopback.next(2379, 2380, 2381);
     var differences = new ArrayList<String>();
     try (Program etcd = etcd(address)) {

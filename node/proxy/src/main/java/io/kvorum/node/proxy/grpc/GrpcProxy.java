@@ -124,7 +124,8 @@ public final class GrpcProxy implements AutoCloseable {
   }
 
   private static @Nullable ServerTls listeningTls(ProxyConfig.GrpcProxy config) {
-    Path directory = Path.of(config.dataDir()).toAbsolutePath().resolve("fixtures").resolve("proxy");
+    Path directory =
+        Path.of(config.dataDir()).toAbsolutePath().resolve("fixtures").resolve("proxy");
     String host = config.listen().host();
     return NodeTls.listening(
         config.tls(), directory, host.isEmpty() ? List.of("localhost") : List.of(host));

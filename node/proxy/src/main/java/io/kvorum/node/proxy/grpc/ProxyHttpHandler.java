@@ -48,7 +48,8 @@ final class ProxyHttpHandler implements HttpHandler {
 
   ProxyHttpHandler(Upstream upstream, ProxyConfig.Dialling dialling, MetricsText metrics) {
     this.channel = upstream.channel();
-    this.members = new UpstreamHttpClient(upstream.members()::endpoints, upstream.isSecure(), dialling);
+    this.members =
+        new UpstreamHttpClient(upstream.members()::endpoints, upstream.isSecure(), dialling);
     this.metrics = metrics;
   }
 

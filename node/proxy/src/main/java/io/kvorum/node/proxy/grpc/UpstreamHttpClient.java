@@ -40,7 +40,8 @@ final class UpstreamHttpClient {
   private @Nullable HttpClient client;
 
   /// @param secure whether connections to members use TLS
-  UpstreamHttpClient(Supplier<List<Endpoint>> members, boolean secure, ProxyConfig.Dialling dialling) {
+  UpstreamHttpClient(
+      Supplier<List<Endpoint>> members, boolean secure, ProxyConfig.Dialling dialling) {
     this.members = members;
     this.tls = secure ? ClientTls.contextOfProxy(dialling.tls()) : null;
   }

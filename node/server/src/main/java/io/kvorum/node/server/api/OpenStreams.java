@@ -26,7 +26,10 @@ public final class OpenStreams {
 
   /// @param host null if the client opens the stream again by itself
   private record Stream(
-      EventExecutor eventLoop, Consumer<Status> end, boolean leaderRequired, @Nullable Object host) {
+      EventExecutor eventLoop,
+      Consumer<Status> end,
+      boolean leaderRequired,
+      @Nullable Object host) {
     void end(ApiError reason) {
       eventLoop.execute(() -> end.accept(reason.status()));
     }

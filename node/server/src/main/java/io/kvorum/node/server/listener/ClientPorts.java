@@ -112,7 +112,8 @@ public final class ClientPorts implements ClientListeners {
   /// Opens the ports of `--listen-metrics-urls`.
   public synchronized void openMetrics(LocalStatus status) {
     metrics.observe(status);
-    HttpHandler pages = new MemberHttpHandler(status, metrics, metrics, new MemberHttpHandler.Scope.Metrics());
+    HttpHandler pages =
+        new MemberHttpHandler(status, metrics, metrics, new MemberHttpHandler.Scope.Metrics());
     listen(config.listen().metricsUrls(), new Ports.Content(List.of(), pages));
     for (Url url : config.listen().metricsUrls()) {
       LOG.atInfo().addKeyValue("address", url).log("serving metrics");

@@ -33,7 +33,8 @@ final class HealthEndpoint {
       return MemberHttpHandler.done(unhealthy("RAFT NO LEADER"));
     }
     if (!serializable && summary.learner()) {
-      return MemberHttpHandler.done(unhealthy("RANGE ERROR:etcdserver: rpc not supported for learner"));
+      return MemberHttpHandler.done(
+          unhealthy("RANGE ERROR:etcdserver: rpc not supported for learner"));
     }
     return status
         .probe(!serializable)

@@ -171,7 +171,11 @@ final class MemberHttpHandler implements HttpHandler {
 
   private HttpAnswer version() {
     String cluster =
-        status.currentStatus().clusterVersion().map(MemberHttpHandler::withPatch).orElse("not_decided");
+        status
+            .currentStatus()
+            .clusterVersion()
+            .map(MemberHttpHandler::withPatch)
+            .orElse("not_decided");
     return HttpAnswer.ok(
         HttpAnswer.JSON,
         "{\"etcdserver\":\"%s\",\"etcdcluster\":\"%s\",\"storage\":\"%s\",\"kvorum\":\"%s\"}"

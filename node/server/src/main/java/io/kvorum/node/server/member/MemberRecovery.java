@@ -40,7 +40,8 @@ final class MemberRecovery {
 
   static Recovered recover(MemberConfig config, StateHolder stateHolder, DiskReserve reserve) {
     KvStateMachine kv = stateHolder.current().kv();
-    if (config.bootstrapMode() instanceof BootstrapMode.NewCluster found && kv.appliedIndex() == 0) {
+    if (config.bootstrapMode() instanceof BootstrapMode.NewCluster found
+        && kv.appliedIndex() == 0) {
       InitialState.found(kv, stateHolder.current().store(), found.members());
     }
     DiskLog log = openLog(config, kv, reserve);
@@ -97,7 +98,8 @@ final class MemberRecovery {
     var applied = new LogPosition(kv.appliedTerm(), kv.appliedIndex());
     Optional<LogPosition> installed = stateHolder.installedAt();
     HardState hardState =
-        LogAlignment.align(log, config.directories().log().toString(), applied, installed.orElse(null));
+        LogAlignment.align(
+            log, config.directories().log().toString(), applied, installed.orElse(null));
     if (installed.isPresent()) {
       LOG.info("a snapshot at {} was installed; the log restarts after it", installed.get());
       stateHolder.logFollows(installed.get());

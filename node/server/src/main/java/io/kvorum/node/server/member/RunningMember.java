@@ -150,7 +150,8 @@ public final class RunningMember implements Member {
         .start(loop);
     parts.comparison.start();
     parts.space.start(parts.admission);
-    if (config.bootstrapMode() instanceof BootstrapMode.Resume && !parts.comparison.runsBeforeServing()) {
+    if (config.bootstrapMode() instanceof BootstrapMode.Resume
+        && !parts.comparison.runsBeforeServing()) {
       Timers.after(loop, OPEN_WITHOUT_QUORUM_MILLIS, TimeUnit.MILLISECONDS, this::openListeners);
     }
   }
@@ -194,7 +195,8 @@ public final class RunningMember implements Member {
           .name("open-listeners")
           .start(() -> {
             try {
-              listeners.open(parts.services(), parts.v2, parts.backend, parts.authentication::isRoot);
+              listeners.open(
+                  parts.services(), parts.v2, parts.backend, parts.authentication::isRoot);
             } catch (RuntimeException failure) {
               failed(failure);
             }

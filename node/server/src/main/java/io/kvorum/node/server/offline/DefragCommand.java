@@ -41,7 +41,8 @@ final class DefragCommand {
       }
       progress.begin("defragmenting");
       var state =
-          new StateHolder(directory, StoreSettings.forHeap(Runtime.getRuntime().maxMemory()), _ -> {});
+          new StateHolder(
+              directory, StoreSettings.forHeap(Runtime.getRuntime().maxMemory()), _ -> {});
       try {
         state.current().store().defragment();
       } finally {

@@ -45,7 +45,8 @@ record ReplayedMember(ReadView view, HardState hardState, long appliedIndex) {
   /// Replays the member and passes it to `reader`. The view is closed afterwards.
   static <T> T read(Source source, ProgressLines progress, Function<ReplayedMember, T> reader) {
     Path states = source.directory().directories().state();
-    Path state = new StateDirectory(states).findNewest().orElseThrow(() -> missing("state", states));
+    Path state =
+        new StateDirectory(states).findNewest().orElseThrow(() -> missing("state", states));
     // The mark is read first and the log last: a running member changes them in the other order.
     LogPosition installed = StateDirectory.installedAt(state).orElse(null);
     Path work = temporaryDirectory(source.workDirectory());

@@ -147,7 +147,8 @@ final class Restore {
 
   private ObjectNode createState(BackupContents file, Path directory) {
     var holder =
-        new StateHolder(directory, StoreSettings.forHeap(Runtime.getRuntime().maxMemory()), _ -> {});
+        new StateHolder(
+            directory, StoreSettings.forHeap(Runtime.getRuntime().maxMemory()), _ -> {});
     try {
       RocksStore store = holder.current().store();
       ObjectNode result = fill(file, store);

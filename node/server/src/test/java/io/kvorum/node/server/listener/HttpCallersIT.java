@@ -107,7 +107,10 @@ final class HttpCallersIT {
         Program v2Proxy =
             Program.ofThisModule("node")
                 .with(
-                    "--proxy=on", "--name=proxy", "--data-dir=" + directory.resolve("proxy"), cluster)
+                    "--proxy=on",
+                    "--name=proxy",
+                    "--data-dir=" + directory.resolve("proxy"),
+                    cluster)
                 .with("--listen-client-urls=" + host + ":2383")
                 .start()) {
       Http.awaitOk(running, member + "/health", BOUND);

@@ -37,7 +37,8 @@ final class HttpEndpointsGoldenIT {
 
   @TestFactory
   List<DynamicTest> scripts() {
-    return Golden.scripts(Path.of("src/test/resources/golden/listener"), () -> HttpEndpointsGoldenIT::run);
+    return Golden.scripts(
+        Path.of("src/test/resources/golden/listener"), () -> HttpEndpointsGoldenIT::run);
   }
 
   private static String run(Golden.Case command) {

@@ -71,7 +71,8 @@ final class HttpFlagsIT {
 
   @Test
   void hosts_matchInAnyCase_andAddressesWithOrWithoutBrackets() {
-    try (var listeners = new ListenersFixture("http", "--host-whitelist=::1,Etcd.Example,[FD00::2]")) {
+    try (var listeners =
+        new ListenersFixture("http", "--host-whitelist=::1,Etcd.Example,[FD00::2]")) {
       String url = listeners.url("http") + "/health";
       for (String host :
           List.of("[::1]:2379", "[::1]", "Etcd.Example", "etcd.example:1", "[fd00::2]:1")) {

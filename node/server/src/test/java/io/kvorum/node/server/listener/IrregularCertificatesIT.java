@@ -79,7 +79,9 @@ final class IrregularCertificatesIT {
       Program.Result result =
           Program.command("etcdctl", "put", "a", "b")
               .patient()
-              .with("--endpoints=" + listeners.url("https"), "--cacert=" + certificates.file("ca.crt"))
+              .with(
+                  "--endpoints=" + listeners.url("https"),
+                  "--cacert=" + certificates.file("ca.crt"))
               .run(BOUND);
       assertThat(result.output())
           .as("%s with the usage '%s' and %s behind it: %s", key, usage, behind, result.errors())

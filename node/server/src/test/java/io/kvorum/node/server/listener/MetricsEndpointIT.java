@@ -160,7 +160,12 @@ final class MetricsEndpointIT {
       Http.get(listeners.url("http") + "/livez");
       String method = "{grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"}";
       assertThat(
-              Http.get("http://" + listeners.address + ":" + ListenersFixture.METRICS_PORT + "/metrics")
+              Http.get(
+                      "http://"
+                          + listeners.address
+                          + ":"
+                          + ListenersFixture.METRICS_PORT
+                          + "/metrics")
                   .body())
           .contains(
               "grpc_server_started_total" + method + " 1\n",

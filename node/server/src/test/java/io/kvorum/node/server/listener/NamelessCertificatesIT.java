@@ -41,7 +41,8 @@ final class NamelessCertificatesIT {
     sign(certificates, "unknown", "root.crt", "own.key", "2", "1.2.3.4=critical,ASN1:NULL");
     Files.writeString(
         directory.resolve("bundle.crt"),
-        Files.readString(directory.resolve("root.crt")) + Files.readString(directory.resolve("ca.crt")));
+        Files.readString(directory.resolve("root.crt"))
+            + Files.readString(directory.resolve("ca.crt")));
 
     try (var listeners =
         new ListenersFixture(

@@ -117,13 +117,15 @@ final class RealClientsIT {
         }) {
       assertThat(etcdctl(listeners, "https", credentials(certificates, "alice", "get", "whoami")))
           .endsWith("TLSv1.3 1\n");
-      assertThat(curl(listeners, "https", curlCredentials(certificates, "alice"))).startsWith("200 2");
+      assertThat(curl(listeners, "https", curlCredentials(certificates, "alice")))
+          .startsWith("200 2");
       for (String rejected : List.of("bob", "carol", "mallory")) {
         assertThat(curlFailure(listeners, "https", curlCredentials(certificates, rejected)))
             .as(rejected)
             .isNotEmpty();
       }
-      assertThat(curlFailure(listeners, "https", "--cacert", certificates.file("ca.crt"))).isNotEmpty();
+      assertThat(curlFailure(listeners, "https", "--cacert", certificates.file("ca.crt")))
+          .isNotEmpty();
     }
   }
 
@@ -179,7 +181,8 @@ final class RealClientsIT {
             "the session is rejected",
             BOUND,
             () ->
-                !bodyHandler(listeners, certificates, version, "-sess_in", session).contains("health"));
+                !bodyHandler(listeners, certificates, version, "-sess_in", session)
+                    .contains("health"));
       }
     }
   }
@@ -247,7 +250,8 @@ final class RealClientsIT {
     }
     var certificates = new Certificates(directory);
     try (var listeners = secure(certificates)) {
-      assertThat(json(listeners, "https", "--cacert", certificates.file("ca.crt"))).isEqualTo(PUT_DONE);
+      assertThat(json(listeners, "https", "--cacert", certificates.file("ca.crt")))
+          .isEqualTo(PUT_DONE);
     }
   }
 
@@ -271,7 +275,8 @@ final class RealClientsIT {
   void ownCertificate() throws Exception {
     Path fixtures = directory.resolve("data/fixtures/client");
     String first;
-    try (var listeners = new ListenersFixture("https", "--auto-tls", "--data-dir=" + directory + "/data")) {
+    try (var listeners =
+        new ListenersFixture("https", "--auto-tls", "--data-dir=" + directory + "/data")) {
       assertThat(curl(listeners, "https", "-k")).startsWith("200 2 ");
       assertThat(curl(listeners, "https", "--cacert", fixtures + "/cert.pem")).startsWith("200 2 ");
       assertThat(curlFailure(listeners, "https")).contains("certificate");
@@ -295,7 +300,8 @@ final class RealClientsIT {
     assertThat(shown.output())
         .contains("Issuer: O = kvorum", "ecdsa-with-SHA256", "IP Address:127.")
         .contains("TLS Web Server Authentication, TLS Web Client Authentication");
-    try (var listeners = new ListenersFixture("https", "--auto-tls", "--data-dir=" + directory + "/data")) {
+    try (var listeners =
+        new ListenersFixture("https", "--auto-tls", "--data-dir=" + directory + "/data")) {
       assertThat(curl(listeners, "https", "-k")).startsWith("200 2 ");
       assertThat(Files.readString(fixtures.resolve("cert.pem"))).isEqualTo(first);
     }
@@ -382,7 +388,8 @@ final class RealClientsIT {
   }
 
   private static String grpcPutAndGet(ListenersFixture listeners, @Nullable SslContext tls) {
-    NettyChannelBuilder builder = NettyChannelBuilder.forAddress(listeners.address, ListenersFixture.PORT);
+    NettyChannelBuilder builder =
+        NettyChannelBuilder.forAddress(listeners.address, ListenersFixture.PORT);
     ManagedChannel channel =
         (tls == null ? builder.usePlaintext() : builder.sslContext(tls)).build();
     try {
@@ -457,13 +464,15 @@ final class RealClientsIT {
     return result.output();
   }
 
-  private static String curlFailure(ListenersFixture listeners, String scheme, String... arguments) {
+  private static String curlFailure(
+      ListenersFixture listeners, String scheme, String... arguments) {
     Program.Result result = runCurl(listeners, scheme, arguments);
     assertThat(result.exitCode()).as(result.output()).isNotZero();
     return result.errors();
   }
 
-  private static Program.Result runCurl(ListenersFixture listeners, String scheme, String... arguments) {
+  private static Program.Result runCurl(
+      ListenersFixture listeners, String scheme, String... arguments) {
     var command =
         new ArrayList<>(
             List.of(

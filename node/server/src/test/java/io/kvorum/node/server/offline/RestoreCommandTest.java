@@ -120,7 +120,8 @@ final class RestoreCommandTest {
     String bump = "--bump-revision=1000";
     assertThat(restore(old, "--standby-of=0", bump, "--mark-compacted").number("revision"))
         .isEqualTo(2);
-    OfflineRun copy = restore(directory.resolve("new"), "--copy-of=" + old, bump, "--mark-compacted");
+    OfflineRun copy =
+        restore(directory.resolve("new"), "--copy-of=" + old, bump, "--mark-compacted");
     assertThat(copy.number("revision")).isEqualTo(1002);
   }
 

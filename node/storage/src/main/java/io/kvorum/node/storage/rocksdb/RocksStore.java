@@ -154,7 +154,8 @@ public final class RocksStore implements KvStore {
     RocksLibrary.load();
     LinkedCopy.create(source, directory);
     var events = new Events(settings);
-    return open(directory, new RocksOptions(settings, events).withoutCompactions(), events, _ -> {});
+    return open(
+        directory, new RocksOptions(settings, events).withoutCompactions(), events, _ -> {});
   }
 
   private static RocksStore open(

@@ -86,7 +86,8 @@ class DiskLogTest {
         }
         files.names().stream()
             .filter(name -> name.endsWith(".spare"))
-            .forEach(name -> spareMebibytes.add(directory.resolve(name).toFile().length() / mebibyte));
+            .forEach(
+                name -> spareMebibytes.add(directory.resolve(name).toFile().length() / mebibyte));
         log.append(entries(index, 1, 300_000), null);
         log.sync();
       }
@@ -111,7 +112,8 @@ class DiskLogTest {
   void aVeryLargeAppendBecomesSeveralRecords() {
     List<Entry> many = entries(1, 40, 200_000);
     try (DiskLog keeper =
-        DiskLog.create(new SegmentDirectory(directory), LogOptions.DEFAULT, IDENTITY, LogPosition.ZERO)) {
+        DiskLog.create(
+            new SegmentDirectory(directory), LogOptions.DEFAULT, IDENTITY, LogPosition.ZERO)) {
       keeper.log().append(many, new HardState(1, MemberId.NONE, 40));
       keeper.log().sync();
     }

@@ -121,8 +121,8 @@ public final class ClientMemory {
     this.later = later;
   }
 
-  /// Returns a pool of half of the heap. A byte may be on the heap and in a network buffer at
-  /// once, and the JVM allows as much for those buffers as for the heap.
+  /// Returns a pool of half of the heap. A byte may be on the heap and in a network buffer at once,
+  /// and the JVM allows as much for those buffers as for the heap.
   public static ClientMemory ofHeap(int maxMessageBytes) {
     long heap = Runtime.getRuntime().maxMemory();
     long half = (heap - OWN_BYTES) / 2;

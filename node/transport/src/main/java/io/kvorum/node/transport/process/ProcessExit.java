@@ -32,8 +32,8 @@ public final class ProcessExit {
   /// How long an exit waits for a slow reader of the log, unless a failure's reason is unwritten.
   private static final long FINAL_LOG_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /// Set for a JVM that writes an AOT cache during its normal exit. `_exit` is still looked up,
-  /// so that the cache includes the lookup.
+  /// Set for a JVM that writes an AOT cache during its normal exit. `_exit` is still looked up, so
+  /// that the cache includes the lookup.
   private static final String JVM_ENDS = "kvorum.jvm-ends";
 
   /// A process that a signal ends exits with this plus the signal's number.

@@ -59,7 +59,8 @@ final class SelfSigned {
   private static void create(Path directory, List<String> hosts, int years)
       throws IOException, GeneralSecurityException {
     Files.createDirectories(
-        directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        directory,
+        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     NativeCrypto.prefer();
     KeyPair pair = CertificateIssuer.newKeys();
     var name = new X500Principal("O=kvorum");

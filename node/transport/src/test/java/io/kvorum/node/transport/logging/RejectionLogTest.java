@@ -27,7 +27,8 @@ final class RejectionLogTest {
     long before = RejectionLog.LOGINS.count();
     try {
       for (int i = 0; i < MANY; i++) {
-        RejectionLog.LOGINS.record(new InetSocketAddress(InetAddress.getLoopbackAddress(), 5), cause);
+        RejectionLog.LOGINS.record(
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), 5), cause);
       }
     } finally {
       log.detachAppender(lines);

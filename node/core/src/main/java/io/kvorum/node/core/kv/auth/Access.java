@@ -61,7 +61,12 @@ public final class Access {
       new Access(Accounts.NONE, true, Grants.NONE, null, null, null);
   private static final Access NOBODY =
       new Access(
-          Accounts.NONE, false, Grants.NONE, null, AuthRejection.USER_EMPTY, AuthRejection.USER_EMPTY);
+          Accounts.NONE,
+          false,
+          Grants.NONE,
+          null,
+          AuthRejection.USER_EMPTY,
+          AuthRejection.USER_EMPTY);
   private static final Access STRANGER =
       new Access(
           Accounts.NONE,
@@ -202,7 +207,8 @@ public final class Access {
     };
   }
 
-  private @Nullable AuthRejection put(Command.Put put, LongFunction<@Nullable AuthRejection> attached) {
+  private @Nullable AuthRejection put(
+      Command.Put put, LongFunction<@Nullable AuthRejection> attached) {
     KeyRange key = KeyRange.single(put.key());
     AuthRejection rejection = write(key);
     if (rejection == null && put.previousWanted()) {

@@ -68,7 +68,8 @@ public final class ArchiveRows {
 
   /// The sample under the cursor.
   public static TimeSample sample(KvStore.Cursor samples) {
-    return new TimeSample(new ByteReader(samples.key(), 1).i64(), new ByteReader(samples.value()).i64());
+    return new TimeSample(
+        new ByteReader(samples.key(), 1).i64(), new ByteReader(samples.value()).i64());
   }
 
   static byte[] number(long number) {

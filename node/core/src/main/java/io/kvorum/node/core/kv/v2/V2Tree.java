@@ -400,7 +400,8 @@ final class V2Tree {
       case V2Lookup.Found.Nothing(V2Rejection reason, String where)
           when reason == V2Rejection.KEY_NOT_FOUND ->
           where.length();
-      case V2Lookup.Found.Nothing(V2Rejection reason, String where) -> throw rejected(reason, where);
+      case V2Lookup.Found.Nothing(V2Rejection reason, String where) ->
+          throw rejected(reason, where);
     };
   }
 
@@ -426,7 +427,8 @@ final class V2Tree {
   private V2Entry find(String path) throws RejectedException {
     return switch (V2Lookup.find(rows, path)) {
       case V2Lookup.Found.Node(V2Entry entry) -> entry;
-      case V2Lookup.Found.Nothing(V2Rejection reason, String where) -> throw rejected(reason, where);
+      case V2Lookup.Found.Nothing(V2Rejection reason, String where) ->
+          throw rejected(reason, where);
     };
   }
 

@@ -12,9 +12,9 @@ import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.proto.archive.ArchiveGrpc;
 import io.kvorum.node.proto.archive.ChangesRequest;
 import io.kvorum.node.proto.archive.ChangesResponse;
-import io.kvorum.node.proto.archive.ClockSample;
 import io.kvorum.node.proto.archive.ClockRequest;
 import io.kvorum.node.proto.archive.ClockResponse;
+import io.kvorum.node.proto.archive.ClockSample;
 import io.kvorum.node.proto.archive.HoldRequest;
 import io.kvorum.node.proto.archive.HoldResponse;
 import io.kvorum.node.proto.archive.HoldsRequest;
@@ -130,7 +130,8 @@ public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
         ClockSample.Builder sent = response.addSamplesBuilder();
         view.archive()
             .sampleOf(revision)
-            .ifPresent(sample -> sent.setRevision(sample.revision()).setUnixMillis(sample.unixMillis()));
+            .ifPresent(
+                sample -> sent.setRevision(sample.revision()).setUnixMillis(sample.unixMillis()));
       }
     }
     client.onNext(response.build());

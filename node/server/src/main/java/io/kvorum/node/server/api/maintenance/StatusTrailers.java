@@ -40,7 +40,10 @@ public record StatusTrailers(
             trailers.put(
                 key("kvorum-throttling-millicores"),
                 Integer.toString(CpuLimit.OF_PROCESS.throttlingMillicores()));
-            member.verdict().degradation().ifPresent(why -> trailers.put(key("kvorum-degradation"), why));
+            member
+                .verdict()
+                .degradation()
+                .ifPresent(why -> trailers.put(key("kvorum-degradation"), why));
             trailers.put(key("kvorum-start-millis"), Long.toString(START_MILLIS));
             trailers.put(key("kvorum-feature-level"), Integer.toString(summary.featureLevel()));
             trailers.put(key("kvorum-live-bytes"), Long.toString(summary.liveBytes()));

@@ -188,7 +188,8 @@ final class WatchResponses {
     Map<Delivery, List<WatchStream.Batch>> batches = new LinkedHashMap<>();
     for (WatchStream stream : streamsToFlush) {
       Delivery delivery =
-          stream.group.deliveries.computeIfAbsent(stream.eventLoop(), eventLoop -> new Delivery(eventLoop, ready));
+          stream.group.deliveries.computeIfAbsent(
+              stream.eventLoop(), eventLoop -> new Delivery(eventLoop, ready));
       batches.computeIfAbsent(delivery, _ -> new ArrayList<>()).add(stream.takeOutgoing());
       if (stream.maybeAwaitMemory(() -> wake(stream))) {
         waited.add(stream);

@@ -237,7 +237,8 @@ public final class Bootstrap {
   private void awaitInitialMembers(InitialCluster cluster, long clusterId, long memberId) {
     var warnings = new RateLimitedLog(LoggerFactory.getLogger(Bootstrap.class));
     while (true) {
-      ClusterInquiry.Findings found = ask(cluster, new ClusterInquiry.Purpose.NewCluster(clusterId));
+      ClusterInquiry.Findings found =
+          ask(cluster, new ClusterInquiry.Purpose.NewCluster(clusterId));
       found.known().forEach(known -> requireUnstarted(known.view(), clusterId, memberId));
       if (found.known().isEmpty()
           || found.majorityBootstraps()

@@ -15,7 +15,8 @@ public final class ReadOnlyDirectory {
   private final MemberConfig.Directories directories;
   private final DataDirectory.Identity identity;
 
-  private ReadOnlyDirectory(Path member, MemberConfig.Directories directories, StoredIdentity stored) {
+  private ReadOnlyDirectory(
+      Path member, MemberConfig.Directories directories, StoredIdentity stored) {
     this.member = member;
     this.directories = directories;
     identity = new DataDirectory.Identity(stored.clusterId(), stored.memberId());

@@ -119,8 +119,7 @@ public final class RestoreTarget implements AutoCloseable {
     var identity = new LogIdentity(owner.clusterId(), owner.memberId());
     try (var log = new ReadOnlyLog(SegmentDirectory.forReading(dir), identity, false)) {
       if (log.recovered().hardState().term() > 0 || log.segmentNames().size() > 1) {
-        throw new OccupiedException(
-            dir, "a member has run on this log; choose an empty --wal-dir");
+        throw new OccupiedException(dir, "a member has run on this log; choose an empty --wal-dir");
       }
       Files.delete(dir.resolve(log.segmentNames().getFirst()));
     }

@@ -32,6 +32,8 @@ final class PeerCertificates extends ServerTransportFilter {
         session == null
             ? "no TLS"
             : tls.rejection(session, attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
-    return rejection == null ? attributes : attributes.toBuilder().set(REJECTION, rejection).build();
+    return rejection == null
+        ? attributes
+        : attributes.toBuilder().set(REJECTION, rejection).build();
   }
 }

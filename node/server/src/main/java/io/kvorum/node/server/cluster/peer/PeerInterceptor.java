@@ -70,10 +70,14 @@ final class PeerInterceptor implements ServerInterceptor {
       String reason = reason(rejection, sender);
       // Start scripts take these words of etcd to mean that this member was replaced. So only the
       // receiver logs them, and the sender is not told them.
-      String words = rejection == Rejection.RECEIVER ? "ignored streaming request; ID mismatch: " : "";
-      rejections.warn(words + "rejected a peer request from " + caller(sender, call) + ": " + reason);
+      String words =
+          rejection == Rejection.RECEIVER ? "ignored streaming request; ID mismatch: " : "";
+      rejections.warn(
+          words + "rejected a peer request from " + caller(sender, call) + ": " + reason);
       return rejected(
-          call, Status.FAILED_PRECONDITION.withDescription(reason), PeerHeaders.rejection(rejection));
+          call,
+          Status.FAILED_PRECONDITION.withDescription(reason),
+          PeerHeaders.rejection(rejection));
     }
     if (!known.test(sender.from())) {
       rejections.warn(

@@ -219,7 +219,8 @@ final class PeerLink {
       } else if (rejection != null && logsFailures) {
         rejections
             .atWarn()
-            .addKeyValue("error", rejection == Rejection.CLUSTER ? "cluster ID mismatch" : "rejected")
+            .addKeyValue(
+                "error", rejection == Rejection.CLUSTER ? "cluster ID mismatch" : "rejected")
             .log(
                 "member "
                     + peer

@@ -21,7 +21,8 @@ public final class InitialState {
   /// Applies the initial entry to an empty state, and flushes it.
   public static void found(KvStateMachine kv, RocksStore store, List<NamedMember> members) {
     Cluster cluster = Cluster.of(members.stream().map(InitialState::initialMember).toList());
-    var bootstrapMode = new Committed.RecordsEntry(BOOTSTRAPPED.index(), BOOTSTRAPPED.term(), cluster.records());
+    var bootstrapMode =
+        new Committed.RecordsEntry(BOOTSTRAPPED.index(), BOOTSTRAPPED.term(), cluster.records());
     kv.apply(List.of(bootstrapMode)).view().close();
     store.flush();
   }

@@ -32,7 +32,9 @@ import java.util.stream.Stream;
 ///
 /// @param directory holds only files of the manifest's origin, and RocksDB has never opened it
 record SnapshotFiles(
-    Path directory, SnapshotManifest manifest, Function<ReadFileRequest, Iterator<FileChunk>> leader) {
+    Path directory,
+    SnapshotManifest manifest,
+    Function<ReadFileRequest, Iterator<FileChunk>> leader) {
   /// While one file is verified or synced, the others keep the network and both disks busy.
   private static final int FILES_AT_ONCE = 3;
 

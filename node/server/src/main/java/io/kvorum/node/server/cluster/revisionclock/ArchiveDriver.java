@@ -99,8 +99,8 @@ public final class ArchiveDriver {
         poll.result()
             .thenAccept(time -> {
               underWay = false;
-              time.ifPresent(
-                  millis -> propose(new ArchiveCommand.SampleTime(new TimeSample(revision, millis))));
+              time.ifPresent(millis ->
+                  propose(new ArchiveCommand.SampleTime(new TimeSample(revision, millis))));
             }));
   }
 

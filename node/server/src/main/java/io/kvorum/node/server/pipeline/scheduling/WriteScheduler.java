@@ -220,7 +220,8 @@ public final class WriteScheduler<T> {
         flow.waitingBytes < LIGHT_CLIENT_BYTES
             || (ticket.cost.kind() == WriteCost.Kind.ACCOUNTS
                 && flow.turns.sizeOfOwner(ticket.share) < MAX_ADDITIONS);
-    return !isLightClient && waitingBytes - maxWaitingBytes >= (maxWaitingBytes - flow.waitingBytes) / 8;
+    return !isLightClient
+        && waitingBytes - maxWaitingBytes >= (maxWaitingBytes - flow.waitingBytes) / 8;
   }
 
   private void enqueue(Flow<T> flow, Ticket<T> ticket) {

@@ -51,7 +51,8 @@ public final class MemberDisk {
     }
   }
 
-  public MemberDisk(MemberConfig.Directories directories, StateHolder stateHolder, DiskReserve reserve) {
+  public MemberDisk(
+      MemberConfig.Directories directories, StateHolder stateHolder, DiskReserve reserve) {
     state = directories.state();
     log = directories.log();
     this.stateHolder = stateHolder;

@@ -157,7 +157,8 @@ final class BootstrapGoldenTest {
                   identity.name());
       return who
           + switch (decision.bootstrapMode()) {
-            case BootstrapMode.NewCluster(List<NamedMember> members) -> "found\n" + describe(members);
+            case BootstrapMode.NewCluster(List<NamedMember> members) ->
+                "found\n" + describe(members);
             case BootstrapMode.Join(List<NamedMember> members) -> "join\n" + describe(members);
             case BootstrapMode.Resume(boolean alone) -> alone ? "resume alone\n" : "resume\n";
           };

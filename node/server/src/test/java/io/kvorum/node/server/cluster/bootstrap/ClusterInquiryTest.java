@@ -124,7 +124,8 @@ final class ClusterInquiryTest {
   void silentMember_isNotWaitedFor_onceOthersAgree() {
     assertThat(inquire(new Purpose.Join(), Map.of("b", KNOWN)).known())
         .containsExactly((Answer.Known) KNOWN);
-    assertThat(inquire(NEW_CLUSTER, Map.of("b", KNOWN)).known()).containsExactly((Answer.Known) KNOWN);
+    assertThat(inquire(NEW_CLUSTER, Map.of("b", KNOWN)).known())
+        .containsExactly((Answer.Known) KNOWN);
     assertThat(inquire(NEW_CLUSTER, Map.of("b", new Answer.Bootstrapping(7))).known()).isEmpty();
   }
 
@@ -154,7 +155,10 @@ final class ClusterInquiryTest {
     var slow = new Timeouts(Duration.ofDays(1), BOUND);
     assertThat(
             new ClusterInquiry(
-                    peers, cluster("http://a:2380", "http://b:2380", "http://c:2380"), "a", NEW_CLUSTER)
+                    peers,
+                    cluster("http://a:2380", "http://b:2380", "http://c:2380"),
+                    "a",
+                    NEW_CLUSTER)
                 .make(slow)
                 .known())
         .containsExactly((Answer.Known) KNOWN);

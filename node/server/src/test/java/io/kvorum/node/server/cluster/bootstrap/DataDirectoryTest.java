@@ -22,7 +22,8 @@ final class DataDirectoryTest {
   void lockedDirectory_namesItsHolder() {
     try (var held = DataDirectory.open(directory.resolve("a"), directory.resolve("log"))) {
       assertThat(held.identity()).isEmpty();
-      assertThatThrownBy(() -> DataDirectory.open(directory.resolve("a"), directory.resolve("log2")))
+      assertThatThrownBy(
+              () -> DataDirectory.open(directory.resolve("a"), directory.resolve("log2")))
           .isInstanceOf(StartFailure.class)
           .hasMessageContaining("in use by process " + ProcessHandle.current().pid());
     }
