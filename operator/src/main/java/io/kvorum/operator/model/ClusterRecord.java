@@ -46,7 +46,7 @@ public record ClusterRecord(
 
   /// Marks the replacement of a member that was degraded when it began.
   ///
-  /// @param why is only shown
+  /// @param reason is only shown
   /// @param firstSerial the lowest serial that its successor can have
   public record Degradation(String member, String reason, int firstSerial) {}
 
