@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/// Makes the manual's plots and the README's figures from the output of `bench compare -w json`.
+/// Makes the manual's plots from the output of `bench compare -w json`.
 class PerformancePageTest {
   private static final Path RESULTS = ProjectRoot.find().resolve("docs/use/performance");
 
