@@ -33,7 +33,7 @@ groups:
 
       - alert: KvorumMemberMissing
         expr: |
-          max by (namespace, name) (kvorum_cluster_voters{state=~"wanted|listed"})
+          max by (namespace, name) (kvorum_cluster_voters{state=~"desired|listed"})
           - max by (namespace, name) (kvorum_cluster_voters{state="ready"}) > 0
           unless on (namespace, name) kvorum_cluster_in_service == 0
           unless on (namespace, name) kvorum_cluster_condition{type="Available", status="Unknown"}
