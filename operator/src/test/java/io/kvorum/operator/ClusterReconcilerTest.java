@@ -168,7 +168,7 @@ final class ClusterReconcilerTest {
   }
 
   @ParameterizedTest
-  @MethodSource("mishaps")
+  @MethodSource("incidents")
   void cluster_isSeen_andTheRejectionIsTold(Incident incident) {
     incidents.add(incident);
     awaitStalled("{}", "words of 422", _ -> {});
