@@ -26,8 +26,8 @@ final class RatioPlot {
       body.append(row(metric, rows.get(i), (i + 2) * ROW_PIXELS));
     }
     return """
-    <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 790 %1$d" width="790" font-family="sans-serif" font-size="13" text-anchor="end">
-    <rect width="790" height="%1$d" fill="#fff"/>
+    <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 800 %1$d" width="800" font-family="sans-serif" font-size="13" text-anchor="end">
+    <rect width="800" height="%1$d" fill="#fff"/>
     <g font-weight="bold">%2$s
     <text x="%3$d" y="%4$d" dx="-8">etcd is better</text><text x="%3$d" y="%4$d" dx="8" text-anchor="start">Kvorum is better</text></g>
     %5$s<path d="M%3$d 8V%1$d" stroke="#555"/>
