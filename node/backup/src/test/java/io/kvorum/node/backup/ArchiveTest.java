@@ -308,6 +308,7 @@ final class ArchiveTest {
     "'\"sizeBytes\"', '\"sizeBytes\":null,\"other\"', $.sizeBytes is missing or invalid",
     "'\"sizeBytes\"', '\"sizeBytes\":1.5,\"other\"', $.sizeBytes is missing or invalid",
     "'\"sizeBytes\"', '\"sizeBytes\":9223372036854775808,\"other\"', out of range",
+    "'\"format\":1', '\"format\":2,\"ratio\":0.0001', has format 2",
     "'\"format\":1', '\"format\":2,\"verification\":[]', has format 2"
   })
   void intactManifestThatCannotBeRead_isAnError_andNothingIsDeleted(
@@ -324,14 +325,24 @@ final class ArchiveTest {
     assertThat(fixture.destination.objects).containsOnlyKeys(before);
   }
 
+  @ParameterizedTest
+  @CsvSource({"0.50", "1e3", "\"\\u2028\"", "\"\\u003c \\\" \\\\\""})
+  void manifestOfAnotherJsonLibrary_isIntact(String value) {
+    BackupName full = writeAnd(Run.FULL);
+    fixture.destination.objects.computeIfPresent(
+        "c1/" + full.manifestObject(),
+        (_, json) -> edited(json, "\"format\":1", "\"format\":1,\"other\":" + value));
+
+    assertThat(fixture.catalog().manifest(full)).isPresent();
+  }
+
   /// Edits a manifest's compact JSON, and corrects its checksum.
   private static byte[] edited(byte[] manifest, String from, String to) {
-    String compact = JsonTrees.parse(new String(manifest, UTF_8)).toString();
-    ObjectNode fields = JsonTrees.parseObject(compact.replace(from, to));
+    ObjectNode fields = JsonTrees.parseObject(new String(manifest, UTF_8));
     fields.remove("checksum");
-    byte[] hash = BackupFile.sha256().digest(fields.toString().getBytes(UTF_8));
-    fields.put("checksum", HexFormat.of().formatHex(hash));
-    return fields.toString().getBytes(UTF_8);
+    String compact = fields.toString().replace(from, to);
+    String hash = HexFormat.of().formatHex(BackupFile.sha256().digest(compact.getBytes(UTF_8)));
+    return compact.replaceFirst("}$", ",\n  \"checksum\": \"" + hash + "\"\n}\n").getBytes(UTF_8);
   }
 
   @Test

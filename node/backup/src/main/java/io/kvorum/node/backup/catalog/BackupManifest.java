@@ -22,6 +22,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Describes one backup. It is written last and never replaced: a backup counts once it is there.
@@ -46,6 +47,8 @@ public record BackupManifest(
   static final int FORMAT = 1;
 
   private static final String CHECKSUM = "checksum";
+  private static final Pattern STRING_OR_SPACE =
+      Pattern.compile("(\"(?:[^\"\\\\]|\\\\.)*+\")|\\s+");
   private static final JsonMapper JSON =
       JsonMapper.builder()
           .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
@@ -120,7 +123,7 @@ public record BackupManifest(
   /// The JSON text, with a checksum of its other fields.
   String toJson() {
     ObjectNode fields = JSON.valueToTree(this);
-    fields.put(CHECKSUM, checksum(fields));
+    fields.put(CHECKSUM, checksum(JsonTrees.write(fields)));
     try {
       return JSON.writerWithDefaultPrettyPrinter().writeValueAsString(fields) + "\n";
     } catch (JsonProcessingException e) {
@@ -141,7 +144,15 @@ public record BackupManifest(
       ObjectNode fields = JsonTrees.parseObject(text);
       String stated = JsonTrees.text(fields, CHECKSUM);
       fields.remove(CHECKSUM);
-      return checksum(fields).equals(stated) ? Optional.of(fields) : Optional.empty();
+      // Another library may spell numbers and escapes differently, so the text itself counts too.
+      String asWritten =
+          STRING_OR_SPACE
+              .matcher(text)
+              .replaceAll("$1")
+              .replace(",\"%s\":\"%s\"".formatted(CHECKSUM, stated), "");
+      boolean intact =
+          stated.equals(checksum(asWritten)) || stated.equals(checksum(JsonTrees.write(fields)));
+      return intact ? Optional.of(fields) : Optional.empty();
     } catch (IllegalArgumentException _) {
       return Optional.empty();
     }
@@ -193,8 +204,8 @@ public record BackupManifest(
     return json.isIntegralNumber() && (type.equals(long.class) || type.equals(int.class));
   }
 
-  private static String checksum(ObjectNode fields) {
-    byte[] compact = JsonTrees.write(fields).getBytes(StandardCharsets.UTF_8);
+  private static String checksum(String json) {
+    byte[] compact = json.getBytes(StandardCharsets.UTF_8);
     return HexFormat.of().formatHex(BackupFile.sha256().digest(compact));
   }
 }
