@@ -49,9 +49,10 @@ public final class JsonTrees {
     throw new IllegalArgumentException("expected a JSON object");
   }
 
-  /// Parses exactly one value.
+  /// Parses exactly one value. It skips a byte order mark, which some editors add.
   public static JsonNode parse(String text) {
-    try (JsonParser parser = STREAMS.createParser(text)) {
+    String json = text.startsWith("\uFEFF") ? text.substring(1) : text;
+    try (JsonParser parser = STREAMS.createParser(json)) {
       parser.nextToken();
       JsonNode value = read(parser);
       if (parser.nextToken() != null) {

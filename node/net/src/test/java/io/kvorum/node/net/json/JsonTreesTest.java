@@ -20,6 +20,11 @@ final class JsonTreesTest {
   }
 
   @Test
+  void byteOrderMark_isIgnored() {
+    assertThat(JsonTrees.write(JsonTrees.parse("\uFEFF{}"))).isEqualTo("{}");
+  }
+
+  @Test
   void anythingButOneObject_isRejected() {
     for (String text :
         List.of("", "null", "[]", "{", "{\"a\":", "{a:1}", "{}{}", "{}x", "[".repeat(100_000))) {
