@@ -8,7 +8,12 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.bouncycastle.asn1.ASN1Encodable;
+import org.bouncycastle.asn1.ASN1EncodableVector;
 import org.bouncycastle.asn1.ASN1OctetString;
+import org.bouncycastle.asn1.ASN1Sequence;
+import org.bouncycastle.asn1.ASN1TaggedObject;
+import org.bouncycastle.asn1.DERSequence;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralSubtree;
 import org.bouncycastle.asn1.x509.NameConstraints;
@@ -21,7 +26,15 @@ import org.jspecify.annotations.Nullable;
 record Subtrees(int type, List<String> permitted, List<String> excluded) {
 
   static Subtrees of(byte[] extension, int type) {
-    var all = NameConstraints.getInstance(ASN1OctetString.getInstance(extension).getOctets());
+    var lists = new ASN1EncodableVector();
+    byte[] value = ASN1OctetString.getInstance(extension).getOctets();
+    for (ASN1Encodable list : ASN1Sequence.getInstance(value)) {
+      // Go takes an empty list as absent. Bouncy Castle rejects it.
+      if (ASN1Sequence.getInstance(ASN1TaggedObject.getInstance(list), false).size() > 0) {
+        lists.add(list);
+      }
+    }
+    var all = NameConstraints.getInstance(new DERSequence(lists));
     return new Subtrees(
         type, bases(all.getPermittedSubtrees(), type), bases(all.getExcludedSubtrees(), type));
   }

@@ -14,9 +14,12 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.bouncycastle.asn1.ASN1EncodableVector;
 import org.bouncycastle.asn1.ASN1ObjectIdentifier;
 import org.bouncycastle.asn1.DERNull;
 import org.bouncycastle.asn1.DERPrintableString;
+import org.bouncycastle.asn1.DERSequence;
+import org.bouncycastle.asn1.DERTaggedObject;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.X500NameBuilder;
 import org.bouncycastle.asn1.x500.style.BCStyle;
@@ -28,7 +31,6 @@ import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.GeneralSubtree;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
-import org.bouncycastle.asn1.x509.NameConstraints;
 import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.bouncycastle.cert.X509v1CertificateBuilder;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
@@ -44,7 +46,7 @@ import org.jspecify.annotations.Nullable;
 /// NAME [trusted|hidden] [by=NAME] [key=KIND|key=NAME] [from=DAYS] [until=DAYS] [sign=ALGORITHM]
 ///      [v1] [basic=none|no|yes|LENGTH] [keyusage=sign|cert] [usages=server,client,code,any]
 ///      [names=KIND:NAME,…] [permits=KIND:NAME,…] [excludes=KIND:NAME,…] [lax] [critical=OID]
-///      [called=NAME] [printable]
+///      [called=NAME] [printable] [nameless]
 /// ```
 ///
 /// The last one is shown first, then all others but those that are trusted or hidden. All but the
@@ -174,6 +176,10 @@ final class Chain {
 
   private X500Name subject(Wish wish) {
     var name = new X500NameBuilder(BCStyle.INSTANCE);
+    if (wish.has("nameless")) {
+      NamelessCertificates.install();
+      return name.build();
+    }
     if (!organization.isEmpty()) {
       name.addRDN(BCStyle.O, organization);
     }
@@ -233,10 +239,7 @@ final class Chain {
               wish.list("names").stream().map(Chain::name).toArray(GeneralName[]::new)));
     }
     if (wish.has("permits") || wish.has("excludes")) {
-      builder.addExtension(
-          Extension.nameConstraints,
-          !wish.has("lax"),
-          new NameConstraints(subtrees(wish, "permits"), subtrees(wish, "excludes")));
+      builder.addExtension(Extension.nameConstraints, !wish.has("lax"), constraints(wish));
     }
     if (wish.has("critical")) {
       builder.addExtension(
@@ -269,12 +272,21 @@ final class Chain {
     return new GeneralName(kind, text.substring(colon + 1));
   }
 
-  private static GeneralSubtree @Nullable [] subtrees(Wish wish, String word) {
-    return wish.has(word)
-        ? wish.list(word).stream()
-            .map(Chain::name)
-            .map(GeneralSubtree::new)
-            .toArray(GeneralSubtree[]::new)
-        : null;
+  /// Bouncy Castle's own class cannot write an empty list, as in `permits=`.
+  private static DERSequence constraints(Wish wish) {
+    var lists = new ASN1EncodableVector();
+    for (String word : List.of("permits", "excludes")) {
+      if (wish.has(word)) {
+        GeneralSubtree[] subtrees =
+            wish.list(word).stream()
+                .filter(text -> !text.isEmpty())
+                .map(Chain::name)
+                .map(GeneralSubtree::new)
+                .toArray(GeneralSubtree[]::new);
+        int tag = word.equals("permits") ? 0 : 1;
+        lists.add(new DERTaggedObject(false, tag, new DERSequence(subtrees)));
+      }
+    }
+    return new DERSequence(lists);
   }
 }
