@@ -34,6 +34,7 @@ record PathValidation(List<X509Certificate> path, KeyPurpose purpose) {
 
   private static final String ANY_PURPOSE = "2.5.29.37.0";
   private static final String NAME_CONSTRAINTS = "2.5.29.30";
+  private static final String RSASSA_PSS = "1.2.840.113549.1.1.10";
 
   private static final Set<Integer> CONSTRAINED_NAMES =
       Set.of(
@@ -191,7 +192,7 @@ record PathValidation(List<X509Certificate> path, KeyPurpose purpose) {
 
   /// Whether a certificate's signature algorithm is still considered secure.
   private static boolean isProof(X509Certificate certificate) {
-    if (!certificate.getSigAlgName().equals("RSASSA-PSS")) {
+    if (!certificate.getSigAlgOID().equals(RSASSA_PSS)) {
       // Bouncy Castle, which parses nameless certificates, writes the names in upper case.
       return PROOFS.stream().anyMatch(certificate.getSigAlgName()::equalsIgnoreCase);
     }

@@ -1,5 +1,6 @@
 package io.kvorum.node.net.tls;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.testkit.Golden;
@@ -31,6 +32,15 @@ final class TrustGoldenTest {
               return TIME.matcher(PresentedCertificates.of(line, "").judgement())
                   .replaceAll("TIME");
             });
+  }
+
+  @Test
+  void namelessCertificate_mayBeSignedWithPss_butNotWithSha1() throws Exception {
+    String line = "client ca trusted key=RSA2048 ; leaf nameless names=DNS:a.example sign=";
+
+    assertThat(PresentedCertificates.of(line + "SHA256PSS", "").judgement())
+        .isEqualTo(PresentedCertificates.TAKEN);
+    assertThat(PresentedCertificates.of(line + "SHA1PSS", "").judgement()).contains("insecure");
   }
 
   @Test
