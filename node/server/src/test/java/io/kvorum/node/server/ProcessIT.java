@@ -72,7 +72,7 @@ final class ProcessIT {
         assertThat(node.awaitExit(BOUND)).as(node.errors()).isZero();
         assertThat(node.output()).isEmpty();
         assertThat(node.errors().lines()).allMatch(line -> line.startsWith("{\"level\":\"info\""));
-        assertThat(node.errors()).contains(round == 0 ? "\"Found\"" : "\"Resume\"");
+        assertThat(node.errors()).contains(round == 0 ? "\"NewCluster\"" : "\"Resume\"");
       }
     }
   }
