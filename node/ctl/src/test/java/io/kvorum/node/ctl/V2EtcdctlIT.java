@@ -92,6 +92,9 @@ final class V2EtcdctlIT {
       set --swap-with-value 1 a 3
       set --swap-with-value 2 a 3
       set --swap-with-index 1 a 4
+      set a 4 --swap-with-value 1
+      set a --swap-with-index=1 4
+      rm a --with-value 9
       rm --with-value 9 a
       rm --with-index 9 a
       rm --with-value 3 a
@@ -102,6 +105,8 @@ final class V2EtcdctlIT {
       ls -r --sort
       set k -v
       get k
+      set k -- --ttl
+      ls / -r --sort
       set -- -k --v
       get -- -k
       set e _

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Parses and runs a command line when `ETCDCTL_API=2` is set.
 ///
-/// As in etcdctl v2, global flags precede the command and a command's flags precede its arguments.
-/// `--` ends the flags.
+/// As in etcdctl v2, global flags precede the command. A command's flags may also follow its
+/// arguments. `--` ends the flags.
 public final class V2Ctl {
 
   private static final int WIDTH = 34;
@@ -71,8 +71,9 @@ public final class V2Ctl {
   }
 
   private static void run(
-      V2Subcommand command, Deque<String> rest, FlagValues globals, Console console)
+      V2Subcommand command, Deque<String> words, FlagValues globals, Console console)
       throws ClientFailure, IOException {
+    Deque<String> rest = flagsFirst(command.flags(), words);
     FlagValues flags = flags(command.flags(), rest);
     if (flags.on(HELP.name())) {
       console.output().text(help(command));
@@ -128,6 +129,39 @@ public final class V2Ctl {
         .filter(command -> command.startsWith(path + " "))
         .map(command -> command.substring(path.length() + 1))
         .toList();
+  }
+
+  /// Moves a command's flags before its arguments. Other words, such as `-5`, stay arguments.
+  private static Deque<String> flagsFirst(List<FlagSpec> known, Deque<String> words)
+      throws ClientFailure {
+    var all = new ArrayList<>(known);
+    all.add(HELP);
+    var ordered = new ArrayDeque<String>();
+    var arguments = new ArrayDeque<String>();
+    while (!words.isEmpty() && !words.getFirst().equals("--")) {
+      String word = words.removeFirst();
+      String name = word.replaceFirst("^--?", "").split("=", 2)[0];
+      FlagSpec flag = word.startsWith("-") ? named(all, name) : null;
+      if (flag == null) {
+        // Before the first argument, it is an unknown flag, which the parser reports.
+        boolean isUnknownFlag = arguments.isEmpty() && word.startsWith("-") && word.length() > 1;
+        (isUnknownFlag ? ordered : arguments).add(word);
+        continue;
+      }
+      ordered.add(word);
+      if (flag.kind() != FlagSpec.Kind.SWITCH && !word.contains("=")) {
+        if (words.isEmpty()) {
+          throw ClientFailure.error("flag needs an argument: -" + name);
+        }
+        ordered.add(words.removeFirst());
+      }
+    }
+    if (!words.isEmpty()) {
+      ordered.add(words.removeFirst());
+    }
+    ordered.addAll(arguments);
+    ordered.addAll(words);
+    return ordered;
   }
 
   /// Consumes flags up to the first word that is not one.
@@ -194,7 +228,7 @@ public final class V2Ctl {
     text.append("Usage: kvorum ctl ").append(command.path()).append(" [flags] ");
     text.append(command.arguments()).append('\n');
     if (!command.flags().isEmpty()) {
-      text.append("\nFlags (must precede the arguments)\n");
+      text.append("\nFlags\n");
       command.flags().forEach(flag -> appendRow(text, flag.synopsis(), flag.help()));
     }
     return text.toString();
