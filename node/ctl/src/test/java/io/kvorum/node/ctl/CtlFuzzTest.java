@@ -44,7 +44,7 @@ final class CtlFuzzTest extends FuzzTarget {
       "00000002-delta-5-9-20260101T000000.000Z-c1-s100-00000000-0123abcd";
 
   private final Method checksum =
-      method("node.backup.catalog.BackupManifest", "checksum", ObjectNode.class);
+      method("node.backup.catalog.BackupManifest", "checksum", String.class);
   private final Method manifest =
       method("node.backup.catalog.BackupManifest", "parse", String.class, String.class);
   private final Path file = temporaryFile();
@@ -126,7 +126,7 @@ final class CtlFuzzTest extends FuzzTarget {
       return;
     }
     if (json instanceof ObjectNode fields) {
-      fields.put("checksum", (String) call(checksum, fields));
+      fields.put("checksum", (String) call(checksum, JsonTrees.write(fields)));
       call(manifest, fields.toString(), NAME);
     }
   }
