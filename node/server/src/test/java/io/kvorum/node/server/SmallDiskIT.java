@@ -71,13 +71,33 @@ final class SmallDiskIT {
   }
 
   @Test
+  void storeFullOfLongKeys_canBeEmptiedAtOnce_andServesAgain() {
+    try (var cluster = LocalCluster.started(directory, 1)) {
+      LocalCluster.Node node = cluster.node(1);
+      String result;
+      do {
+        result = writeLongKeys(node);
+      } while (result.equals("OK"));
+      assertThat(result).isEqualTo(NO_SPACE);
+
+      assertThat(deleteAll(node, "s")).isEqualTo("OK");
+      compact(node);
+
+      awaitAlarms(node, 0);
+      assertThat(write(node, 0)).isEqualTo("OK");
+    }
+  }
+
+  @Test
   void diskThatAStrangerFills_stillServesAStartReadsAndDeletions() throws IOException {
     try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
-      for (int key = 0; key < 40; key++) {
+      for (int key = 0; key < 10; key++) {
         assertThat(write(node, key)).isEqualTo("OK");
       }
-      writeLongKeys(node);
+      for (int batch = 0; batch < 500; batch++) {
+        assertThat(writeLongKeys(node)).isEqualTo("OK");
+      }
       Await.until(
           "the reserve is made",
           LocalCluster.BOUND,
@@ -87,6 +107,7 @@ final class SmallDiskIT {
 
       assertThat(write(node, 0)).isEqualTo(NO_SPACE);
 
+      // It needs more than the member can free by now: its log and the input of a compaction.
       assertThat(deleteAll(node, "s")).endsWith(ApiError.DELETION_TOO_LARGE.text());
       for (int key = 0; key < 5; key++) {
         assertThat(delete(node, "k" + key)).isOne();
@@ -98,7 +119,7 @@ final class SmallDiskIT {
       fillDisk();
       node.resume();
       node.awaitOpen();
-      assertThat(range(node, "k39").getKvsCount()).isOne();
+      assertThat(range(node, "k9").getKvsCount()).isOne();
 
       Files.delete(directory.resolve("stranger"));
       awaitAlarms(node, 0);
@@ -129,19 +150,17 @@ final class SmallDiskIT {
     return errorOf(() -> node.kv().put(request.build()));
   }
 
-  /// The deletion of these takes as much room as they do.
-  private void writeLongKeys(LocalCluster.Node node) {
-    for (int batch = 0; batch < 500; batch++) {
-      var txn = TxnRequest.newBuilder();
-      for (int i = 0; i < 100; i++) {
-        var key = new byte[500];
-        random.nextBytes(key);
-        txn.addSuccessBuilder()
-            .getRequestPutBuilder()
-            .setKey(bytes("s0").concat(ByteString.copyFrom(key)));
-      }
-      var _ = node.kv().txn(txn.build());
+  /// The deletion of these takes more room than they do.
+  private String writeLongKeys(LocalCluster.Node node) {
+    var txn = TxnRequest.newBuilder();
+    for (int i = 0; i < 100; i++) {
+      var key = new byte[500];
+      random.nextBytes(key);
+      txn.addSuccessBuilder()
+          .getRequestPutBuilder()
+          .setKey(bytes("s0").concat(ByteString.copyFrom(key)));
     }
+    return errorOf(() -> node.kv().txn(txn.build()));
   }
 
   private static String deleteAll(LocalCluster.Node node, String prefix) {

@@ -109,6 +109,13 @@ public final class ReadView implements AutoCloseable, Access.Leases {
     return BASE_BYTES + state.sizes().added().cost() - obsoleteBytes();
   }
 
+  /// The size of all current keys without their values, and about 30 bytes more for each.
+  public long liveKeyBytes() {
+    Tally live = state.sizes().added().minus(state.sizes().obsolete());
+    // The quota counts a key twice, and a backup has it once.
+    return live.cost() - live.backupBytes();
+  }
+
   /// The size of all history so far, whether it is compacted or not. It never shrinks.
   public long obsoleteBytes() {
     return state.sizes().obsolete().cost();

@@ -14,11 +14,14 @@ import java.nio.file.Path;
 
 /// The disk space that a member has for new data.
 ///
-/// A deletion adds about as much to the history as its keys have in LIVE. So the space for a copy
-/// of all of that does not count as free, or a full store could not be emptied.
+/// A deletion takes space until a compaction. So the space for the deletion of all keys does not
+/// count as free, or a full store could not be emptied.
 public final class MemberDisk {
+  /// A deletion writes its key to HISTORY and VERSIONS, and as a tombstone to LIVE and LEASE_KEYS.
+  private static final int ROWS_PER_DELETION = 4;
+
   /// A large store does not give up half of its disk. It may have to be emptied in parts.
-  private static final long MAX_COPY_BYTES = 1 << 30;
+  private static final long MAX_DELETION_BYTES = 1 << 30;
 
   /// The log keeps entries for slow followers in up to one part in this many of its disk.
   private static final int LOGS_PER_DISK = 16;
@@ -39,11 +42,15 @@ public final class MemberDisk {
   private volatile Measurement latest;
 
   /// @param actual the state's disk as it is
-  /// @param usable the fuller disk of state and log, without the space for the copy
-  /// @param liveBytes the disk space of the current values
+  /// @param usable the fuller disk of state and log, without the space for deletions
+  /// @param deletionBytes the disk space that the deletion of all keys would take
   /// @param temporaryBytes see [RocksStore#temporaryBytes]; measured only within the margin
   record Measurement(
-      DiskSpace actual, DiskSpace usable, long liveBytes, long reserveBytes, long temporaryBytes) {
+      DiskSpace actual,
+      DiskSpace usable,
+      long deletionBytes,
+      long reserveBytes,
+      long temporaryBytes) {
     /// Whether half of the margin is gone. A RocksDB compaction returns its space in a moment, so
     /// that counts as free as far as the reserve can stand in for it.
     boolean isNearlyFull() {
@@ -91,8 +98,8 @@ public final class MemberDisk {
         entries.excessIndex(most));
   }
 
-  /// @param liveBytes the size of the current values, before compression
-  Measurement measure(long liveBytes) {
+  /// @param keyBytes the size of the current keys, before compression
+  Measurement measure(long keyBytes) {
     RocksStore store = stateHolder.current().store();
     DiskSpace actual = DiskSpace.of(state);
     long temporary = 0;
@@ -106,14 +113,15 @@ public final class MemberDisk {
         actual.freeBytes()
             + reserveBytes
             - Math.min(actual.flushBytes(), (actual.freeBytes() + reserveBytes) / 4));
-    long live = Math.min(liveBytes, store.bytesOnDisk(KeyRange.ALL));
-    // The copy may use the reserve.
-    long copy = Math.max(0, Math.min(live, MAX_COPY_BYTES) - reserveBytes);
-    var ofState = new DiskSpace(Math.max(0, actual.freeBytes() - copy), actual.totalBytes());
+    long deletion = ROWS_PER_DELETION * Math.min(keyBytes, store.bytesOnDisk(KeyRange.ALL));
+    // A deletion may use the reserve.
+    long kept = Math.max(0, Math.min(deletion, MAX_DELETION_BYTES) - reserveBytes);
+    var ofState = new DiskSpace(Math.max(0, actual.freeBytes() - kept), actual.totalBytes());
     DiskSpace ofLog = DiskSpace.of(log);
     boolean isLogFuller =
         ofLog.spareBytes() < ofLog.marginBytes() && ofLog.spareBytes() < ofState.spareBytes();
-    var now = new Measurement(actual, isLogFuller ? ofLog : ofState, live, reserveBytes, temporary);
+    var now =
+        new Measurement(actual, isLogFuller ? ofLog : ofState, deletion, reserveBytes, temporary);
     latest = now;
     return now;
   }
@@ -122,13 +130,13 @@ public final class MemberDisk {
     reserve.maybeGrow(stateBytes);
   }
 
-  /// Whether the disk can take the copy of what a command deletes.
+  /// Whether the disk can take the rows that the deletions of a command write.
   boolean hasRoomForDeletions(Command command) {
     Measurement now = latest;
     long room = now.actual().freeBytes() + now.reserveBytes();
     // Merges need room too, or the deleted values would stay on the disk.
     long limit = Math.max(room / 4, room - now.actual().marginBytes() + now.actual().flushBytes());
-    return now.liveBytes() <= limit || deletedBytes(command) <= limit;
+    return now.deletionBytes() <= limit || ROWS_PER_DELETION * deletedBytes(command) <= limit;
   }
 
   private long deletedBytes(Object request) {

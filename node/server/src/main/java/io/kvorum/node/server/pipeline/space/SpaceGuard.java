@@ -215,7 +215,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
   private void poll(WriteAdmission writes) {
     try (ReadView view = parts.views().retain()) {
       long nowNanos = System.nanoTime();
-      MemberDisk.Measurement disk = parts.disk().measure(view.liveBytes());
+      MemberDisk.Measurement disk = parts.disk().measure(view.liveKeyBytes());
       if (parts.isFetching().getAsBoolean()) {
         lastFetchNanos = nowNanos;
       }
