@@ -66,7 +66,7 @@ spec:
                 - name
                 type: object
               destination:
-                description: Where the backups are kept. Each cluster ID gets a directory
+                description: Where the backups are kept. Each timeline gets a directory
                   there.
                 properties:
                   s3:
@@ -176,8 +176,8 @@ spec:
                     type: string
                   podTemplate:
                     description: Customizes the Pod, on top of the members' podTemplate.
-                      The members' sidecars, anti-affinity and spread constraints
-                      are left out.
+                      The members' other containers, anti-affinity and spread constraints
+                      are left out. Init containers stay.
                     properties:
                       metadata:
                         description: Labels and annotations of the Pod.

@@ -231,8 +231,8 @@ spec:
                     type: string
                   podTemplate:
                     description: Customizes the Pod, on top of the members' podTemplate.
-                      The members' sidecars, anti-affinity and spread constraints
-                      are left out.
+                      The members' other containers, anti-affinity and spread constraints
+                      are left out. Init containers stay.
                     properties:
                       metadata:
                         description: Labels and annotations of the Pod.
@@ -333,8 +333,8 @@ spec:
                   keep:
                     daily: 7
                     weekly: 4
-                description: Which full backups are kept, each with its deltas. The
-                  newest and the newest verified one always are.
+                description: Which full backups are kept. The newest and the newest
+                  verified one always are. Weekly and monthly rules keep no deltas.
                 properties:
                   keep:
                     description: Keep the newest full backup of each hour, day, week

@@ -125,7 +125,7 @@ spec:
                   rule: self.enabled || !has(self.tenants)
               bootstrap:
                 description: 'The data that a new cluster starts with. It is ignored
-                  once the cluster is bootstrapped. Default: none.'
+                  afterwards, except that a standby needs importFrom. Default: none.'
                 properties:
                   importFrom:
                     description: Starts the cluster as a standby of a running etcd
@@ -195,8 +195,9 @@ spec:
                             type: string
                           podTemplate:
                             description: Customizes the Pod, on top of the members'
-                              podTemplate. The members' sidecars, anti-affinity and
-                              spread constraints are left out.
+                              podTemplate. The members' other containers, anti-affinity
+                              and spread constraints are left out. Init containers
+                              stay.
                             properties:
                               metadata:
                                 description: Labels and annotations of the Pod.
@@ -519,8 +520,9 @@ spec:
                             type: string
                           podTemplate:
                             description: Customizes the Pod, on top of the members'
-                              podTemplate. The members' sidecars, anti-affinity and
-                              spread constraints are left out.
+                              podTemplate. The members' other containers, anti-affinity
+                              and spread constraints are left out. Init containers
+                              stay.
                             properties:
                               metadata:
                                 description: Labels and annotations of the Pod.
@@ -783,7 +785,7 @@ spec:
                   minTimeBetweenReplacements:
                     default: 10m
                     description: Minimum time between two replacements. It does not
-                      apply to members that have lost their data.
+                      apply to members that have lost their data, or have failed together.
                     format: duration
                     maxLength: 28
                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
@@ -920,8 +922,8 @@ spec:
                     type: string
                   podTemplate:
                     description: Customizes the Pod, on top of the members' podTemplate.
-                      The members' sidecars, anti-affinity and spread constraints
-                      are left out.
+                      The members' other containers, anti-affinity and spread constraints
+                      are left out. Init containers stay.
                     properties:
                       metadata:
                         description: Labels and annotations of the Pod.
@@ -1063,8 +1065,8 @@ spec:
                 x-kubernetes-list-type: atomic
               paused:
                 default: false
-                description: If true, the operator only updates the status. It makes
-                  no changes and no repairs.
+                description: If true, the operator changes and repairs no member.
+                  It still updates the status and makes backups.
                 type: boolean
               podTemplate:
                 description: Customizes the members' Pods. Jobs start from it too.
@@ -1581,8 +1583,8 @@ spec:
                 - type
                 type: object
               clusterID:
-                description: Cluster ID in hexadecimal. Only a recovery from a lost
-                  quorum changes it.
+                description: Cluster ID in hexadecimal. A restore or a recovery from
+                  a lost quorum changes it.
                 type: string
               conditions:
                 description: Ready, Reconciling, Stalled, Available, Degraded, Spread,
@@ -1621,7 +1623,7 @@ spec:
               failuresTolerated:
                 description: Number of further members, nodes or zones that can fail
                   or be drained before the cluster loses its quorum, whichever they
-                  are. It is not set while there is none.
+                  are. It is not set without a quorum.
                 format: int32
                 type: integer
               featureLevel:

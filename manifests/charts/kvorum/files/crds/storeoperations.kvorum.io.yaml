@@ -42,7 +42,7 @@ spec:
     schema:
       openAPIV3Schema:
         description: A StoreOperation asks the operator to move the leader, replace
-          a member or recover from a lost quorum, once. Delete it to cancel it.
+          a member, recover, restore or cut over, once. Delete it to cancel it.
         properties:
           spec:
             description: The action to perform. It cannot be changed.
@@ -176,8 +176,8 @@ spec:
                         type: string
                       podTemplate:
                         description: Customizes the Pod, on top of the members' podTemplate.
-                          The members' sidecars, anti-affinity and spread constraints
-                          are left out.
+                          The members' other containers, anti-affinity and spread
+                          constraints are left out. Init containers stay.
                         properties:
                           metadata:
                             description: Labels and annotations of the Pod.
@@ -558,8 +558,8 @@ spec:
                         type: string
                       podTemplate:
                         description: Customizes the Pod, on top of the members' podTemplate.
-                          The members' sidecars, anti-affinity and spread constraints
-                          are left out.
+                          The members' other containers, anti-affinity and spread
+                          constraints are left out. Init containers stay.
                         properties:
                           metadata:
                             description: Labels and annotations of the Pod.

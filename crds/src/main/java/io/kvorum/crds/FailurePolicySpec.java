@@ -40,7 +40,7 @@ public record FailurePolicySpec(
         @Pattern(Api.DURATION)
         @Size(max = 28)
         @JsonPropertyDescription(
-            "Minimum time between two replacements. It does not apply to members that have lost their data.")
+            "Minimum time between two replacements. It does not apply to members that have lost their data, or have failed together.")
         String minTimeBetweenReplacements) {
   /// Who replaces failed members.
   public enum Mode implements ApiName {

@@ -21,7 +21,7 @@ public record JobSpec(
     @JsonPropertyDescription("CPU and memory of the Pod. Default: the members'.")
         @Nullable ResourceRequirements resources,
     @JsonPropertyDescription(
-            "Customizes the Pod, on top of the members' podTemplate. The members' sidecars, anti-affinity and spread constraints are left out.")
+            "Customizes the Pod, on top of the members' podTemplate. The members' other containers, anti-affinity and spread constraints are left out. Init containers stay.")
         @Nullable PodTemplateSpec podTemplate,
     @JsonPropertyDescription(
             "A temporary volume for the Job's files. It needs three times the size of the database. Default: an emptyDir on the node. Above a quota of 8Gi, backups and restores use the members' storage if they can.")

@@ -55,7 +55,7 @@ public record StoreBackupScheduleSpec(
                 "has(self.keepLast) || has(self.maxAge) || (has(self.keep) && (has(self.keep.hourly) || has(self.keep.daily) || has(self.keep.weekly) || has(self.keep.monthly)))",
             message = "set at least one rule, or remove retention to get the default")
         @JsonPropertyDescription(
-            "Which full backups are kept, each with its deltas. The newest and the newest verified one always are.")
+            "Which full backups are kept. The newest and the newest verified one always are. Weekly and monthly rules keep no deltas.")
         Retention retention,
     @Default("Reject")
         @JsonPropertyDescription(

@@ -24,7 +24,7 @@ public record StoreBackupSpec(
         ObjectRef clusterRef,
     @Required
         @JsonPropertyDescription(
-            "Where the backups are kept. Each cluster ID gets a directory there.")
+            "Where the backups are kept. Each timeline gets a directory there.")
         BackupDestination destination,
     @JsonPropertyDescription("Customizes the Jobs, on top of the StoreCluster's spec.job.")
         @Nullable JobSpec job,

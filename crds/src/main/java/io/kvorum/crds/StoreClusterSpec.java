@@ -64,7 +64,7 @@ public record StoreClusterSpec(
         String version,
     @Default("false")
         @JsonPropertyDescription(
-            "If true, the operator only updates the status. It makes no changes and no repairs.")
+            "If true, the operator changes and repairs no member. It still updates the status and makes backups.")
         Boolean paused,
     @Default("{}") @JsonPropertyDescription("Container image of the members.") ImageSpec image,
     @Default("{}") @JsonPropertyDescription("Persistent storage of each member.")
@@ -102,7 +102,7 @@ public record StoreClusterSpec(
     @Default("{}") @JsonPropertyDescription("Customizes the Service that clients connect to.")
         ServiceSpec service,
     @JsonPropertyDescription(
-            "The data that a new cluster starts with. It is ignored once the cluster is bootstrapped. Default: none.")
+            "The data that a new cluster starts with. It is ignored afterwards, except that a standby needs importFrom. Default: none.")
         @Nullable BootstrapSpec bootstrap,
     @Size(max = 16)
         @JsonDeserialize(as = LinkedHashSet.class)

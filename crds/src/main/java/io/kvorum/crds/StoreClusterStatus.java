@@ -35,12 +35,12 @@ public record StoreClusterStatus(
     @JsonPropertyDescription("Number of voting members in the store's member list.")
         @Nullable Integer votingReplicas,
     @JsonPropertyDescription(
-            "Number of further members, nodes or zones that can fail or be drained before the cluster loses its quorum, whichever they are. It is not set while there is none.")
+            "Number of further members, nodes or zones that can fail or be drained before the cluster loses its quorum, whichever they are. It is not set without a quorum.")
         @Nullable Integer failuresTolerated,
     @LabelSelector @JsonPropertyDescription("Label selector of the members' Pods.")
         @Nullable String selector,
     @JsonPropertyDescription(
-            "Cluster ID in hexadecimal. Only a recovery from a lost quorum changes it.")
+            "Cluster ID in hexadecimal. A restore or a recovery from a lost quorum changes it.")
         @Nullable String clusterID,
     @JsonPropertyDescription("Name of the leader.") @Nullable String leader,
     @JsonPropertyDescription("Lowest version that a member reports.") @Nullable String version,
