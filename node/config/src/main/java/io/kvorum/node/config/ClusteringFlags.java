@@ -134,7 +134,7 @@ final class ClusteringFlags {
           SWITCH,
           "true",
           "Connect to host:port endpoints of the discovery service without TLS,"
-              + " unless --discovery-cert or --discovery-cacert is set.");
+              + " unless another discovery flag sets up TLS.");
   static final Flag<Boolean> DISCOVERY_INSECURE_SKIP_TLS_VERIFY =
       works(
           "discovery-insecure-skip-tls-verify",

@@ -155,7 +155,7 @@ final class MemberFlags {
           MEMBER,
           duration(Duration.ZERO),
           "20s",
-          "Timeout for a ping to a client. 0 disables it.");
+          "Timeout for a ping to a client. 0 disables pings.");
   static final Flag<Boolean> SOCKET_REUSE_PORT =
       works("socket-reuse-port", MEMBER, SWITCH, "false", "Set SO_REUSEPORT on listeners.");
   static final Flag<String> FEATURE_GATES =

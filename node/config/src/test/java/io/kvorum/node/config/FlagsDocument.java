@@ -13,7 +13,7 @@ final class FlagsDocument {
 
             Generated from the table of flags; a test compares it. `works` does what it says, `no effect` is
             logged with the reason, and `rejected` stops the start. The last two apply to a flag that is set to
-            anything but its default. Every flag is also an environment variable (`ETCD_` + upper case,
+            anything but its default. Every setting is also an environment variable (`ETCD_` + upper case,
             underscores) and a key of the YAML file; see [node/README.md](../../node/README.md).
             """);
     for (FlagGroup group : FlagGroup.values()) {

@@ -37,14 +37,14 @@ final class ProxyDocument {
       - **Renewals** of one lease are coalesced. The first is sent at once, and those of the next half
         second together. Different leases do not wait for each other, up to 128 per user. If no member
         answers within seven seconds, the waiting clients' streams end with `Unavailable`.
-      - **Serializable reads** are cached for five seconds, up to 2,048 responses and 32 MiB. A write
+      - **Serializable reads** are cached for five seconds, up to 2,048 responses of 256 KiB and 32 MiB in all. A write
         through the proxy invalidates them, and a linearizable read refreshes them. Calls with a token, or
         that require a leader, bypass the cache.
       - **Large reads** pass in pieces, at the client's pace. Losing the member then gives `Unavailable`, and clients ask again.
         Up to 16 of them may stall, which means less than 128 KiB in ten seconds. Further ones end in the same way.
-        With a namespace, or in front of etcd, the proxy holds each response whole. Those that arrive at once
+        With a namespace, for a deletion, or in front of etcd, the proxy holds each response whole. Those that arrive at once
         may have about 170 MB with a memory limit of 1Gi. One may have 100 MB with a namespace or for other calls than `Range`. Beyond that they get `ResourceExhausted`.
-      - **Other calls** are forwarded unchanged to the healthy members, in turn.
+      - **Other calls** are forwarded to the healthy members, in turn.
       - **Users** authenticate with tokens. Client certificates do not pass through: members see the
         proxy's certificate, which must have no common name. Only callers with the same token share
         watches and renewals.
