@@ -111,7 +111,7 @@ final class PlanCommand implements Callable<Integer> {
         .anyMatch(member ->
             member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present claim)
                 && claim.bytes() > edited.desired().volumeBytes())) {
-      notes.add("Volumes cannot shrink. They will stay larger than spec.storage.size.");
+      notes.add("Volumes cannot shrink. If the data fits, the members are replaced.");
     }
     if (status != null
         && Objects.requireNonNullElse(status.votingReplicas(), 0) > observed.members().size()) {
