@@ -155,6 +155,7 @@ nav:
           - develop/localkube.md
           - develop/fuzzing.md
           - develop/faults.md
+          - develop/benchmarks.md
           - develop/workloads.md
           - develop/etcd-weaknesses.md
       - Maintain:

@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
       "",
       "Both run on this machine with the same flags and load, on new clusters. The table shows"
           + " medians over the rounds, and the ratio to the first system."
-          + " docs/use/performance.md describes the cases; 'memory', 'large' and 'disk' run only on request.",
+          + " docs/develop/benchmarks.md describes the cases; 'memory', 'large' and 'disk' run only on request.",
       "",
       "  bench compare --systems etcd,etcd    self-check: ratios should be near 1",
       "  bench compare --members 1 --cases put --clients 100 --rounds 5"

@@ -1,5 +1,12 @@
 package io.kvorum.bench.compare;
 
+import static io.kvorum.bench.compare.BenchMetric.CPU;
+import static io.kvorum.bench.compare.BenchMetric.MILLICORES;
+import static io.kvorum.bench.compare.BenchMetric.P99;
+import static io.kvorum.bench.compare.BenchMetric.RATE;
+import static io.kvorum.bench.compare.BenchMetric.RESIDENT;
+import static io.kvorum.bench.compare.BenchMetric.SECONDS;
+import static io.kvorum.bench.compare.BenchMetric.WRITTEN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -8,24 +15,93 @@ import io.kvorum.testkit.Golden;
 import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/// Makes the manual's plots from the output of `bench compare -w json`.
+/// Makes the plots and figures of the performance page and the README from the output of `bench
+/// compare -w json`.
 class PerformancePageTest {
-  private static final Path RESULTS = ProjectRoot.find().resolve("docs/use/performance");
+  private static final Path ROOT = ProjectRoot.find();
+  private static final Path RESULTS = ROOT.resolve("docs/use/performance");
+  private static final String REQUESTS = "(.* c\\d+|watch, one key)";
+  private static final String READS = "(range.*), 3 members";
+  private static final String WRITES = "(put c.*|txn.*), 3 members";
+  private static final String RESTART = "1 M keys: (restart).*";
 
   @Test
   void plots_showTheResults() {
-    plot("large-time", "large", "large: (.*), 1 member", BenchMetric.SECONDS);
-    plot("large-writes", "large", "large: ((load|rounds).*), 1 member", BenchMetric.WRITTEN);
+    plot("rate-3", "compare", REQUESTS + ", 3 members", RATE);
+    plot("rate-1", "compare", REQUESTS + ", 1 member", RATE);
+    plot("latency", "compare", "(.* c\\d+|watch.*), 3 members", P99);
+    plot("cpu", "compare", "(put c.*|.* c100|watch.*), 3 members", CPU);
+    plot("memory", "compare", "(put c.*|1 M keys: load.*)", RESIDENT);
+    plot("start", "compare", "(fresh start.*)", SECONDS);
+    plot("first-puts", "compare", "(puts in second.*)", RATE);
+    plot("million", "compare", "1 M keys: (.*), 1 member", SECONDS);
+    plot("large-time", "large", "large: (.*), 1 member", SECONDS);
+    plot("large-writes", "large", "large: ((load|rounds).*), 1 member", WRITTEN);
+  }
+
+  @Test
+  void summary_showsTheResults() throws IOException {
+    summary("Puts a second, 100 clients", "compare", "(put c100), 3 members", RATE);
+    summary("Reads a second, 100 clients", "compare", "(range-l c100), 3 members", RATE);
+    summary("Puts a second, one client", "compare", "(put c1), 3 members", RATE);
+    summary("First start, seconds", "compare", "(fresh start).*, 3 members", SECONDS);
+    summary("Idle CPU, millicores", "idle", "(idle).*", MILLICORES);
+    summary("Idle memory, MB", "idle", "(idle).*", RESIDENT);
+    summary("Restart with a million keys, seconds", "compare", RESTART, SECONDS);
+    summary("Restore of a million keys, seconds", "compare", "1 M keys: (restore).*", SECONDS);
+    summary("Memory after loading 10 GB, MB", "large", "large: (load).*", RESIDENT);
+  }
+
+  @Test
+  void readme_quotesTheResults() throws IOException {
+    line(
+        "README.md",
+        "Three members serve ",
+        "%s times etcd's reads and %s times its writes.".formatted(span(READS), span(WRITES)));
+    RatioPlot.Row restart = rows("compare", RESTART, SECONDS).getFirst();
+    line(
+        "README.md",
+        "A restart with a million keys takes ",
+        String.format(Locale.ROOT, "%.1f s (etcd: %.1f s).", restart.kvorum(), restart.etcd()));
   }
 
   private static void plot(String name, String run, String cases, BenchMetric metric) {
     Golden.file(RESULTS.resolve(name + ".svg"), RatioPlot.svg(metric, rows(run, cases, metric)));
+  }
+
+  private static void summary(String label, String run, String cases, BenchMetric metric)
+      throws IOException {
+    RatioPlot.Row row = rows(run, cases, metric).getFirst();
+    String better = row.gain(metric) >= 1 ? "Kvorum" : "etcd";
+    line(
+        "docs/use/performance.md",
+        "| " + label + " |",
+        " %s | %s | %s |"
+            .formatted(metric.format(row.etcd()), metric.format(row.kvorum()), better));
+  }
+
+  /// The lowest and the highest ratio of throughput.
+  private static String span(String cases) {
+    var ratios =
+        rows("compare", cases, RATE).stream().mapToDouble(RatioPlot.Row::ratio).summaryStatistics();
+    return String.format(Locale.ROOT, "%.1f to %.1f", ratios.getMin(), ratios.getMax());
+  }
+
+  /// Compares or rewrites the rest of the line that has `start`.
+  private static void line(String page, String start, String rest) throws IOException {
+    Path file = ROOT.resolve(page);
+    String text = Files.readString(file);
+    assertThat(text).as(page).containsOnlyOnce(start);
+    int from = text.indexOf(start) + start.length();
+    Golden.file(file, text.substring(0, from) + rest + text.substring(text.indexOf('\n', from)));
   }
 
   /// The cases of a run that match the expression. Its first group becomes their label.

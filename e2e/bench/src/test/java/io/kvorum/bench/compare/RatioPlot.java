@@ -15,6 +15,11 @@ final class RatioPlot {
     double ratio() {
       return kvorum / etcd;
     }
+
+    /// Above 1 if Kvorum is better.
+    double gain(BenchMetric metric) {
+      return metric == BenchMetric.RATE ? ratio() : 1 / ratio();
+    }
   }
 
   private RatioPlot() {}
@@ -42,7 +47,7 @@ final class RatioPlot {
   }
 
   private static String row(BenchMetric metric, Row row, int y) {
-    double gain = metric == BenchMetric.RATE ? row.ratio() : 1 / row.ratio();
+    double gain = row.gain(metric);
     long pixels = Math.round(PIXELS_PER_DOUBLING * Math.log(gain) / Math.log(2));
     String ratio = String.format(Locale.ROOT, "%.2f×", row.ratio());
     return cells(y, row.label(), metric.format(row.etcd()), metric.format(row.kvorum()), ratio)
