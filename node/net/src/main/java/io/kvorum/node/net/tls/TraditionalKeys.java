@@ -2,9 +2,13 @@ package io.kvorum.node.net.tls;
 
 import java.io.IOException;
 import java.security.InvalidKeyException;
+import java.util.Arrays;
+import org.bouncycastle.asn1.ASN1Encodable;
 import org.bouncycastle.asn1.ASN1Object;
 import org.bouncycastle.asn1.ASN1Primitive;
+import org.bouncycastle.asn1.ASN1Sequence;
 import org.bouncycastle.asn1.DERNull;
+import org.bouncycastle.asn1.DERSequence;
 import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.sec.ECPrivateKey;
@@ -30,11 +34,16 @@ final class TraditionalKeys {
     return converted("RSA", () -> new SubjectPublicKeyInfo(RSA, pkcs1));
   }
 
+  /// Go ignores unknown elements after the curve, and Bouncy Castle's class for SEC 1 rejects them.
+  /// So this keeps only the version, the secret and the curve.
   static byte[] ecPrivate(byte[] sec1) throws InvalidKeyException {
     return converted(
         "EC",
         () -> {
-          ECPrivateKey key = ECPrivateKey.getInstance(sec1);
+          ASN1Encodable[] elements = ASN1Sequence.getInstance(sec1).toArray();
+          ECPrivateKey key =
+              ECPrivateKey.getInstance(
+                  new DERSequence(Arrays.copyOf(elements, Math.min(elements.length, 3))));
           ASN1Object curve = key.getParametersObject();
           if (curve == null) {
             throw new InvalidKeyException("holds an EC key that does not name its curve");
