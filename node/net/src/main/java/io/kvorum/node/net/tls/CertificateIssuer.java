@@ -15,18 +15,24 @@ import java.time.Instant;
 import java.util.Date;
 import java.util.List;
 import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.ASN1Encodable;
+import org.bouncycastle.asn1.ASN1Integer;
+import org.bouncycastle.asn1.ASN1Sequence;
+import org.bouncycastle.asn1.DERBitString;
 import org.bouncycastle.asn1.DEROctetString;
+import org.bouncycastle.asn1.DERSequence;
+import org.bouncycastle.asn1.DERTaggedObject;
 import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.ExtensionsGenerator;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
 import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
-import org.bouncycastle.cert.X509v3CertificateBuilder;
-import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.asn1.x509.Time;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
@@ -36,6 +42,7 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 public record CertificateIssuer(X500Principal name, PrivateKey key) {
 
   private static final int SERIAL_BITS = 127;
+  private static final int VERSION_3 = 2;
 
   /// The subject, key and validity period of a certificate.
   public record Subject(X500Principal name, PublicKey key, Instant from, Instant until) {}
@@ -48,17 +55,15 @@ public record CertificateIssuer(X500Principal name, PrivateKey key) {
 
   /// Issues a CA certificate, as PEM.
   public String authority(Subject subject) throws GeneralSecurityException {
+    var usage = new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign);
     return sign(
         subject,
-        certificate ->
-            certificate
-                .addExtension(
-                    Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign))
-                .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
-                .addExtension(
-                    Extension.subjectKeyIdentifier,
-                    false,
-                    new SubjectKeyIdentifier(id(subject.name()))));
+        certificate -> {
+          certificate.addExtension(Extension.keyUsage, true, usage);
+          certificate.addExtension(Extension.basicConstraints, true, new BasicConstraints(true));
+          certificate.addExtension(
+              Extension.subjectKeyIdentifier, false, new SubjectKeyIdentifier(id(subject.name())));
+        });
   }
 
   /// Issues a certificate for servers and clients, as PEM.
@@ -74,12 +79,12 @@ public record CertificateIssuer(X500Principal name, PrivateKey key) {
     return sign(
         subject,
         certificate -> {
-          certificate
-              .addExtension(Extension.keyUsage, true, usage)
-              .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes))
-              .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
-              .addExtension(
-                  Extension.authorityKeyIdentifier, false, new AuthorityKeyIdentifier(id(name)));
+          certificate.addExtension(Extension.keyUsage, true, usage);
+          certificate.addExtension(
+              Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes));
+          certificate.addExtension(Extension.basicConstraints, true, new BasicConstraints(false));
+          certificate.addExtension(
+              Extension.authorityKeyIdentifier, false, new AuthorityKeyIdentifier(id(name)));
           if (names.length > 0) {
             certificate.addExtension(
                 Extension.subjectAlternativeName, false, new GeneralNames(names));
@@ -88,26 +93,38 @@ public record CertificateIssuer(X500Principal name, PrivateKey key) {
   }
 
   private interface Extensions {
-    void addTo(X509v3CertificateBuilder certificate) throws IOException, GeneralSecurityException;
+    void addTo(ExtensionsGenerator certificate) throws IOException, GeneralSecurityException;
   }
 
+  /// Writes the fields of RFC 5280, section 4.1. Bouncy Castle's builder rejects a CA with an empty
+  /// subject, which etcd accepts.
   private String sign(Subject subject, Extensions extensions) throws GeneralSecurityException {
-    var certificate =
-        new JcaX509v3CertificateBuilder(
-            name,
-            new BigInteger(SERIAL_BITS, new SecureRandom()),
-            Date.from(subject.from()),
-            Date.from(subject.until()),
-            subject.name(),
-            subject.key());
     try {
-      extensions.addTo(certificate);
+      var added = new ExtensionsGenerator();
+      extensions.addTo(added);
       var signer = new JcaContentSignerBuilder("SHA256withECDSA").build(key);
-      return Pem.text("CERTIFICATE", certificate.build(signer).getEncoded());
+      DERSequence content =
+          sequence(
+              new DERTaggedObject(0, new ASN1Integer(VERSION_3)),
+              new ASN1Integer(new BigInteger(SERIAL_BITS, new SecureRandom())),
+              signer.getAlgorithmIdentifier(),
+              ASN1Sequence.getInstance(name.getEncoded()),
+              sequence(new Time(Date.from(subject.from())), new Time(Date.from(subject.until()))),
+              ASN1Sequence.getInstance(subject.name().getEncoded()),
+              ASN1Sequence.getInstance(subject.key().getEncoded()),
+              new DERTaggedObject(3, added.generate()));
+      signer.getOutputStream().write(content.getEncoded());
+      var signature = new DERBitString(signer.getSignature());
+      DERSequence certificate = sequence(content, signer.getAlgorithmIdentifier(), signature);
+      return Pem.text("CERTIFICATE", certificate.getEncoded());
     } catch (IOException | OperatorCreationException e) {
       throw new GeneralSecurityException(
           "cannot issue a certificate for " + subject.name() + ": " + e.getMessage(), e);
     }
+  }
+
+  private static DERSequence sequence(ASN1Encodable... elements) {
+    return new DERSequence(elements);
   }
 
   /// Returns a CA's key identifier, which strict clients such as Python's require. It is derived
