@@ -49,7 +49,9 @@ def rewrite_links(markdown, source, files, repository):
         kind = "tree" if target.is_dir() else "blob"
         return f"]({repository}/{kind}/main/{target.relative_to(ROOT).as_posix()}"
 
-    return LINK.sub(rewrite, markdown)
+    # The charts' READMEs have absolute links, which should stay on the site too.
+    to_root = posixpath.relpath(ROOT, Path(source.abs_src_path).parent)
+    return LINK.sub(rewrite, markdown.replace(f"]({repository}/blob/main/", f"]({to_root}/"))
 
 
 def indent_lists(markdown):

@@ -7,6 +7,7 @@ appVersion: 0.1.0
 keywords: [etcd, key-value]
 kubeVersion: ">=1.30.0-0"
 home: https://github.com/kvorum/kvorum
+icon: https://raw.githubusercontent.com/kvorum/kvorum/main/docs/mkdocs/logo.svg
 sources: [https://github.com/kvorum/kvorum]
 annotations:
   artifacthub.io/category: database

@@ -34,6 +34,9 @@ final class LinksTest {
   private static final Pattern CODE_SPAN = Pattern.compile("`[^`\n]*`");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
 
+  /// The start of an absolute link to a file of this repository.
+  private static final String REPOSITORY = "](https://github.com/kvorum/kvorum/blob/main/";
+
   /// The file and the anchor of a link without a scheme.
   private static final Pattern LINK = Pattern.compile("]\\((?![a-z]+:)([^)#\\s]*)#?([^)\\s]*)\\)");
 
@@ -54,6 +57,14 @@ final class LinksTest {
     }
     assertThat(links(README)).isNotEmpty();
     assertThat(broken).isEmpty();
+  }
+
+  /// Artifact Hub and `helm show readme` show these pages without the repository.
+  @Test
+  void charts_haveNoRelativeLinks() throws IOException {
+    assertThat(pagesBelow("manifests/charts"))
+        .isNotEmpty()
+        .noneMatch(page -> LINK.matcher(prose(page)).find());
   }
 
   @Test
@@ -121,7 +132,8 @@ final class LinksTest {
 
   private static List<Link> links(Path page) {
     var links = new ArrayList<Link>();
-    String text = CODE_SPAN.matcher(prose(page)).replaceAll("");
+    String toRoot = "](" + "../".repeat(ROOT.relativize(page).getNameCount() - 1);
+    String text = CODE_SPAN.matcher(prose(page)).replaceAll("").replace(REPOSITORY, toRoot);
     for (MatchResult link : LINK.matcher(text).results().toList()) {
       Path target = link.group(1).isEmpty() ? page : page.resolveSibling(link.group(1));
       links.add(new Link(target.normalize(), link.group(2)));
