@@ -18,6 +18,7 @@ import io.kvorum.node.backup.save.Replayer;
 import io.kvorum.node.backup.save.SurvivorCopy;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -61,6 +62,9 @@ final class ArchiveFixture {
   final ModelStore store = new ModelStore(() -> now);
   final MemoryDestination destination = new MemoryDestination(() -> now);
 
+  /// The URIs that retention has reported.
+  final List<String> deleted = new ArrayList<>();
+
   /// The timeline to restore; empty for the newest.
   String timeline = "";
 
@@ -93,7 +97,7 @@ final class ArchiveFixture {
 
   BackupOutcome run(Run run, BackupRequest request, ModelStore from) {
     try (WorkDirectory work = WorkDirectory.in(directory)) {
-      var archiver = new Archiver(destination, from, work, () -> now, _ -> {});
+      var archiver = new Archiver(destination, from, work, () -> now, _ -> {}, deleted::add);
       return switch (run) {
         case FULL -> archiver.saveFull(request);
         case DELTA -> archiver.saveChanges(request);

@@ -209,6 +209,19 @@ final class ArchiveTest {
   }
 
   @Test
+  void retention_reportsEachBackupThatItDeletes() {
+    write();
+    String full = fixture.run(Run.FULL).uri();
+    write();
+    String delta = fixture.run(Run.DELTA).uri();
+    write();
+
+    fixture.run(Run.FULL, ArchiveFixture.request("", "", KEEP_ONE));
+
+    assertThat(fixture.deleted).containsExactlyInAnyOrder(full, delta);
+  }
+
+  @Test
   void ownerAndId() {
     BackupManifest first =
         fixture.run(Run.FULL, ArchiveFixture.request("a", "1", KEEP_ONE)).backup();

@@ -160,7 +160,8 @@ final class ArchiveRun implements AutoCloseable {
     ShutdownSignals.exit(ExitStatus.ERROR);
   }
 
-  private void print(String line) {
+  /// Writes a line to standard error at once.
+  synchronized void print(String line) {
     try {
       invocation.printError(line);
       invocation.console().errors().flush();

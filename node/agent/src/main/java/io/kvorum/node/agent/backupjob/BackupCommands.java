@@ -109,10 +109,18 @@ public final class BackupCommands {
     try (Destination destination = run.flags().open(run.uri());
         RemoteMember store = FollowerChoice.choose(run)) {
       run.progress("listing " + destination.uri(""));
-      return report(
-          work.apply(
-              new Archiver(destination, store, run.work(), InstantSource.system(), run::progress)));
+      return report(work.apply(archiver(run, destination, store)));
     }
+  }
+
+  private static Archiver archiver(ArchiveRun run, Destination destination, RemoteMember store) {
+    return new Archiver(
+        destination,
+        store,
+        run.work(),
+        InstantSource.system(),
+        run::progress,
+        uri -> run.print("Deleted " + uri));
   }
 
   /// Saves the present state of the store that a restore replaces.
@@ -134,8 +142,7 @@ public final class BackupCommands {
             RetentionPolicy.KEEP_ALL);
     try (Destination destination = run.flags().open(run.uri());
         RemoteMember store = FollowerChoice.choose(run)) {
-      var archiver =
-          new Archiver(destination, store, run.work(), InstantSource.system(), run::progress);
+      Archiver archiver = archiver(run, destination, store);
       var _ = delta ? archiver.saveChanges(request) : archiver.saveFull(request);
     }
   }

@@ -13,15 +13,22 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Deletes backups. A manifest goes before its data, so a run that is killed leaves no backup that
 /// counts but cannot be read.
-public record Pruner(Catalog catalog) {
+///
+/// @param onDeleted gets the URI of each backup as soon as it is deleted
+public record Pruner(Catalog catalog, Consumer<String> onDeleted) {
 
   /// No run takes this long, so what one left before that is abandoned.
   private static final Duration ABANDONED = Duration.ofDays(1);
+
+  public Pruner(Catalog catalog) {
+    this(catalog, _ -> {});
+  }
 
   /// Deletes what the policy does not keep, and what killed runs left.
   public void apply(RetentionPolicy policy, String owner) {
@@ -132,6 +139,7 @@ public record Pruner(Catalog catalog) {
       return false;
     }
     catalog.forget(name);
+    onDeleted.accept(catalog.directory().uri(name.dataObject()));
     if (catalog.directory().delete(name.dataObject())) {
       catalog.objects().remove(name.dataObject());
     }

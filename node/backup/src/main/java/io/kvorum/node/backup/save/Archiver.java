@@ -28,12 +28,15 @@ import java.util.stream.Collectors;
 
 /// Backs a running store up into a destination. Each run chooses its timeline, checks the owner,
 /// saves, moves the hold, and applies retention, in that order.
+///
+/// @param onDeleted gets the URI of each backup that retention deletes, even if the run fails
 public record Archiver(
     Destination destination,
     LiveStore store,
     WorkDirectory work,
     InstantSource clock,
-    Consumer<String> progress) {
+    Consumer<String> progress,
+    Consumer<String> onDeleted) {
 
   public BackupOutcome saveFull(BackupRequest request) {
     return run(request, _ -> true, writer -> writer.saveFull(request.labels()));
@@ -204,7 +207,7 @@ public record Archiver(
         progress.accept("deleting old backups");
         // Others may have written or deleted since the first listing.
         after = after.directory().list();
-        new Pruner(after).apply(request.retention(), request.labels().owner());
+        new Pruner(after, onDeleted).apply(request.retention(), request.labels().owner());
         Timeline own = writer.catalog().timeline();
         // A locked backup needs the older ones, so it ends the work.
         var _ =
@@ -215,7 +218,8 @@ public record Archiver(
                     request.retention(),
                     request.labels().owner())
                 .stream()
-                .allMatch(each -> new Pruner(listing.catalog(each.timeline())).delete(each.name()));
+                .allMatch(each ->
+                    new Pruner(listing.catalog(each.timeline()), onDeleted).delete(each.name()));
       } catch (ArchiveException | DestinationException e) {
         warnings.add("retention did not finish: " + e.getMessage());
       }
