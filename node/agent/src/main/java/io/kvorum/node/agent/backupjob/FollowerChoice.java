@@ -67,6 +67,7 @@ final class FollowerChoice {
 
   /// Connects to the cluster. The caller closes the member.
   static RemoteMember choose(ArchiveRun run) throws IOException {
+    run.progress("connecting");
     Invocation invocation = run.invocation();
     ClientConfig settings =
         invocation.flags().isSet("command-timeout")

@@ -15,7 +15,7 @@ final class RunProgress {
 
   private static final Pattern CHILD_STEP = Pattern.compile("[a-z' ]+(: \\d+%)?\n");
 
-  private volatile String step = "connecting";
+  private volatile String step = "starting";
   private String seen = "";
   private Duration seenAt = Duration.ZERO;
 
