@@ -73,8 +73,8 @@
     <logback.version>1.6.8</logback.version>
     <luaj.version>3.0.1</luaj.version>
     <mockwebserver.version>7.7.0</mockwebserver.version>
-    <!-- The version that gRPC is built and tested with. The member uses the internals of both. -->
-    <netty.version>4.2.17.Final</netty.version>
+    <!-- The minor version that gRPC is built with. The member uses the internals of both. -->
+    <netty.version>4.2.22.Final</netty.version>
     <nimbus-jose.version>10.10</nimbus-jose.version>
     <nullaway.version>0.14.3</nullaway.version>
     <picocli.version>4.7.7</picocli.version>

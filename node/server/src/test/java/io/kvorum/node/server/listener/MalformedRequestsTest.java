@@ -36,6 +36,14 @@ final class MalformedRequestsTest {
         .containsSubsequence("200 OK", "ok\n", "404 Not Found", "200 OK", "\"health\":\"true\"");
   }
 
+  /// Netty fails a connection when it has decoded more than 128 requests without a response.
+  @Test
+  void longPipeline_isAnswered() throws IOException {
+    String responses = exchange(get("/livez", "keep-alive").repeat(299) + get("/livez", "close"));
+
+    assertThat(responses.lines().filter("HTTP/1.1 200 OK"::equals)).hasSize(300);
+  }
+
   /// Many times: where the pieces are cut is the network's choice.
   @Test
   void requestInPieces_isAnswered() throws IOException {

@@ -46,13 +46,17 @@ public final class NoCancellations extends ChannelOutboundHandlerAdapter {
         if (bytes.getByte(at + TYPE_OFFSET) == Http2FrameTypes.RST_STREAM
             && bytes.getUnsignedInt(payload) == Http2Error.CANCEL.code()) {
           bytes.setInt(payload, (int) Http2Error.INTERNAL_ERROR.code());
-          // After a failed keep-alive gRPC does not flush, and the connection would stay for ever.
-          ctx.executor().execute(ctx::flush);
         }
         at = payload + bytes.getUnsignedMedium(at);
       }
       remaining = at - bytes.writerIndex();
     }
     var _ = ctx.write(message, promise);
+  }
+
+  /// After a failed keep-alive gRPC does not flush its resets, and Netty closes the connection.
+  @Override
+  public void close(ChannelHandlerContext ctx, ChannelPromise promise) {
+    var _ = ctx.flush().close(promise);
   }
 }

@@ -291,7 +291,10 @@ final class Http2Exchange implements HttpReply, Http2Requests.Exchange {
   }
 
   private static Http2Headers headers(HttpAnswer answer) {
-    var headers = new DefaultHttp2Headers();
+    // Netty would throw on a malformed value that a response repeats, such as the request's origin.
+    var headers =
+        new DefaultHttp2Headers(
+            /* validateNames= */ true, /* validateValues= */ false, /* arraySizeHint= */ 16);
     headers.status(Integer.toString(answer.status()));
     if (!answer.contentType().isEmpty()) {
       headers.set(CONTENT_TYPE, answer.contentType());
