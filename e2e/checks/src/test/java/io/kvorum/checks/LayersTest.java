@@ -117,9 +117,8 @@ final class LayersTest {
         .dependOnClassesThat()
         .haveNameMatching(INTERNALS)
         .check(ALL);
-    // That package depends on these two classes, so they cannot use it.
     assertThat(callers("\\w+", Pattern.compile("io\\.netty\\..*#unsafe")))
-        .containsExactlyInAnyOrder("ConnectionLimit", "ConnectionMemory");
+        .containsExactly("ForcedClose");
   }
 
   /// Every package is a slice of its own, root packages and subpackages included.

@@ -1,5 +1,6 @@
 package io.kvorum.node.transport.limits;
 
+import io.kvorum.node.transport.internals.channel.ForcedClose;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelHandlerContext;
@@ -67,7 +68,7 @@ public final class ConnectionLimit {
       var connection = (Channel) accepted;
       if (open.incrementAndGet() - spare > most) {
         open.decrementAndGet();
-        connection.unsafe().closeForcibly();
+        ForcedClose.beforeRegistration(connection);
         logWarning();
         return;
       }

@@ -3,6 +3,7 @@ package io.kvorum.node.transport.limits;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.kvorum.node.net.background.Timers;
+import io.kvorum.node.transport.internals.channel.ForcedClose;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufHolder;
@@ -403,7 +404,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// Bypasses the handlers, which would wait for the streams to end.
   void close() {
     Channel open = Objects.requireNonNull(channel);
-    execute(() -> open.unsafe().close(open.voidPromise()));
+    execute(() -> ForcedClose.bypassingHandlers(open));
   }
 
   @Override
