@@ -154,14 +154,15 @@ public final class Lessor {
           .forEach(clock -> clock.extendTo(now + LeaseSettings.nanos(clock.ttlSeconds())));
       pinned.clear();
       view.pinnedLeases().forEach(lease -> pinned.add(lease.id()));
-      if (isStandby() && leadingTerm != 0) {
+      if (isPaused() && leadingTerm != 0) {
         begin(now);
       }
       mode = view.standby().mode();
     }
   }
 
-  public boolean isStandby() {
+  /// Whether the clocks stand still: no lease expires, and none may be renewed.
+  public boolean isPaused() {
     return mode == Standby.Mode.CLOSED;
   }
 
@@ -282,7 +283,7 @@ public final class Lessor {
     long late = nowNanos - lastTick - TICK_NANOS;
     lastTick = nowNanos;
     long term = leadingTerm;
-    if (term == 0 || isStandby()) {
+    if (term == 0 || isPaused()) {
       unscheduled.clear();
       return new Tick.Idle();
     }
@@ -375,7 +376,7 @@ public final class Lessor {
   }
 
   private long secondsLeft(LeaseClock clock, long now) {
-    return isStandby()
+    return isPaused()
         ? clock.ttlSeconds()
         : Math.max(0, (clock.deadlineNanos() - now) / LeaseSettings.NANOS_PER_SECOND);
   }

@@ -301,7 +301,7 @@ final class MemberComponents {
             new SpaceGuard.Parts(views, disk, snapshotFetch::isFetching, this::freeSpace, failed));
     admission =
         new WriteAdmission(
-            backend, raft, ids, config.limits().admittedRequestBytes(), space, lessor::isStandby);
+            backend, raft, ids, config.limits().admittedRequestBytes(), space, views::isStandby);
     v2 =
         new V2Api(
             raft,

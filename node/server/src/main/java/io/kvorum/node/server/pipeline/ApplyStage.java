@@ -369,7 +369,7 @@ public final class ApplyStage {
     ReadView view = restored.kv().view();
     AppliedReport report = applier.restored(restored.kv(), restored.cluster(), view.featureLevel());
     cluster = report.cluster();
-    wiring.views().publish(view);
+    wiring.views().publishRestored(view);
     wiring.raftStage().post(replica -> replica.applied(report));
     appliedIndex = report.index();
     wiring.leases().restored(view);

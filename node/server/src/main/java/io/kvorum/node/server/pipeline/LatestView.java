@@ -10,11 +10,13 @@ import java.util.List;
 public final class LatestView {
   private volatile ReadView current;
   private volatile long revision;
+  private volatile boolean isStandby;
 
   /// Takes ownership of the first view.
   public LatestView(ReadView first) {
     this.current = first;
     this.revision = first.revision();
+    this.isStandby = first.standby().closed();
   }
 
   /// Publishes a view, takes ownership of it, and closes the previous one. Only one thread
@@ -23,8 +25,17 @@ public final class LatestView {
     ReadView before = current;
     current = next;
     revision = next.revision();
-
+    // No entry makes a store a standby, so an open store saves this read.
+    if (isStandby) {
+      isStandby = next.standby().closed();
+    }
     before.close();
+  }
+
+  /// Like [#publish], for the view of a snapshot. That may make a new member a standby.
+  void publishRestored(ReadView next) {
+    isStandby = isStandby || next.standby().closed();
+    publish(next);
   }
 
   /// The newest view, retained; the caller closes it.
@@ -46,6 +57,11 @@ public final class LatestView {
 
   public long revision() {
     return revision;
+  }
+
+  /// Whether the store follows a source, and rejects its own clients' writes.
+  public boolean isStandby() {
+    return isStandby;
   }
 
   public long compactRevision() {

@@ -72,7 +72,7 @@ public final class LeaseRequests {
   /// does not exist.
   CompletableFuture<Long> renew(long id, Context caller) {
     // The source does not learn of it, and would give the client's lock to another.
-    if (lessor.isStandby()) {
+    if (lessor.isPaused()) {
       return CompletableFuture.failedFuture(new CallFailedException(ApiError.STANDBY));
     }
     if (!isRenewing) {

@@ -167,7 +167,7 @@ final class SimulatedStore {
   }
 
   boolean takesWrites() {
-    return view.alarms().isEmpty() && !lessor.isStandby();
+    return view.alarms().isEmpty() && !lessor.isPaused();
   }
 
   RangeResponse range(RangeRequest request, StoreFailure.Side side) throws StoreFailure {
