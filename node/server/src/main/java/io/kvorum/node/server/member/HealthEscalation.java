@@ -3,7 +3,6 @@ package io.kvorum.node.server.member;
 import io.kvorum.node.core.health.Evidence;
 import io.kvorum.node.core.health.Symptom;
 import io.kvorum.node.core.health.Verdict;
-import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.server.listener.ClientListeners;
 import io.kvorum.node.server.status.LocalStatus.Probe;
@@ -31,6 +30,8 @@ final class HealthEscalation {
   private static final long NEXT_READ_MILLIS = GOAWAY_MILLIS + 5 * LEAVE_MILLIS;
 
   private final MemberComponents parts;
+  private final LocalComponents local;
+  private final PeerComponents peers;
   private final ClientListeners listeners;
   private final long requestTimeoutMillis;
 
@@ -39,29 +40,31 @@ final class HealthEscalation {
 
   HealthEscalation(MemberComponents parts, ClientListeners listeners, long requestTimeoutMillis) {
     this.parts = parts;
+    local = parts.local;
+    peers = parts.peers;
     this.listeners = listeners;
     this.requestTimeoutMillis = requestTimeoutMillis;
   }
 
   void follow(Verdict verdict) {
-    Verdict before = parts.backend.verdict();
-    parts.backend.publish(verdict);
-    parts.network.seekWitnesses(verdict.wantsWitness());
-    parts.leases.setRenewing(!verdict.stuck());
+    Verdict before = local.backend.verdict();
+    local.backend.publish(verdict);
+    peers.network.seekWitnesses(verdict.wantsWitness());
+    peers.leases.setRenewing(!verdict.stuck());
     if (verdict.step() != before.step()) {
       changes++;
       report(verdict);
     }
     if (verdict.round() > before.round()) {
       listeners.drain(0);
-      parts.hub.prepareResumption();
+      local.hub.prepareResumption();
       after(GOAWAY_MILLIS, this::endCalls);
     }
   }
 
   private void report(Verdict verdict) {
     if (verdict.step() != Verdict.Step.HEALTHY) {
-      parts.backend.counters().healthSteps.increment();
+      local.backend.counters().healthSteps.increment();
     }
     String why = verdict.evidence().map(Evidence::describe).orElse("");
     switch (verdict.step()) {
@@ -75,21 +78,21 @@ final class HealthEscalation {
 
   /// A member that still serves finishes the calls that a client would not resume.
   private void endCalls() {
-    parts.streams.endResumable(parts.backend.verdict().round() == 1);
-    Symptom symptom = parts.backend.verdict().evidence().orElseThrow().symptom();
+    local.streams.endResumable(local.backend.verdict().round() == 1);
+    Symptom symptom = local.backend.verdict().evidence().orElseThrow().symptom();
     requireRead(symptom == Symptom.PARTITIONED ? RECONNECTED_READ_MILLIS : requestTimeoutMillis);
   }
 
   /// Calls can outlast the rounds while their clients renew leases elsewhere. So the last check
   /// repeats.
   private void requireRead(long millis) {
-    boolean repeats = parts.backend.verdict().round() == Verdict.LAST_ROUND;
-    var read = parts.backend.probe(true);
+    boolean repeats = local.backend.verdict().round() == Verdict.LAST_ROUND;
+    var read = local.backend.probe(true);
     after(
         millis,
         () -> {
           boolean failed = !read.isDone() || read.join() instanceof Probe.Unhealthy;
-          if (failed && parts.backend.verdict().mayEndCalls()) {
+          if (failed && local.backend.verdict().mayEndCalls()) {
             giveUpCalls();
             if (repeats) {
               after(NEXT_READ_MILLIS, () -> requireRead(requestTimeoutMillis));
@@ -102,29 +105,23 @@ final class HealthEscalation {
 
   private void giveUpCalls() {
     // Clients that have left may share their address with one that has come back.
-    if (parts.backend.verdict().round() == Verdict.LAST_ROUND) {
-      parts.hub.prepareResumption();
-      after(GOAWAY_MILLIS, () -> giveUp(parts.streams::endAll));
+    if (local.backend.verdict().round() == Verdict.LAST_ROUND) {
+      local.hub.prepareResumption();
+      after(GOAWAY_MILLIS, () -> giveUp(local.streams::endAll));
     } else {
-      giveUp(parts.streams::endLeftBehind);
+      giveUp(local.streams::endLeftBehind);
     }
   }
 
   private void giveUp(Runnable endStreams) {
     endStreams.run();
-    after(LEAVE_MILLIS, this::timeOutRequests);
-  }
-
-  private void timeOutRequests() {
-    parts.admission.timeOutAll();
-    parts.raftStage.post(Replica::timeOutAll);
-    parts.apply.timeOutAll();
+    after(LEAVE_MILLIS, parts::timeOutRequests);
   }
 
   private void after(long millis, Runnable task) {
     long planned = changes;
     Timers.after(
-        parts.raftStage.loop(),
+        local.raftStage.loop(),
         millis,
         TimeUnit.MILLISECONDS,
         () -> {

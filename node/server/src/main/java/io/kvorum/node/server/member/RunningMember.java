@@ -7,36 +7,28 @@ import io.kvorum.node.core.raft.RoleName;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.ReplicaEvents;
 import io.kvorum.node.net.background.Timers;
-import io.kvorum.node.server.api.lease.LeaseDriver;
 import io.kvorum.node.server.cluster.peer.PeerPort;
-import io.kvorum.node.server.cluster.revisionclock.ArchiveDriver;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.config.MemberConfig.BootstrapMode;
-import io.kvorum.node.server.config.MemberConfig.NamedMember;
 import io.kvorum.node.server.listener.ClientListeners;
 import io.kvorum.node.server.pipeline.MemberEvents;
 import io.kvorum.node.server.pipeline.MemberEvents.StopReason;
-import io.kvorum.node.server.pipeline.RaftStage;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.storage.rocksdb.RocksStore;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The life cycle of a member: starts the parts that [MemberComponents] has wired, runs the timers,
-/// opens the client ports once the member has joined, and stops everything in order.
+/// The life cycle of a member: starts the parts that [MemberComponents] has wired, opens the client
+/// ports once the member has joined, and stops everything in order.
 public final class RunningMember implements Member {
   private static final Logger LOG = LoggerFactory.getLogger(RunningMember.class);
 
   /// A member that cannot reach a quorum at start still opens its ports after this time, for
   /// serializable reads and status.
   private static final long OPEN_WITHOUT_QUORUM_MILLIS = 5_000;
-
-  /// How often expired tokens are dropped.
-  private static final long SWEEP_MILLIS = 1_000;
 
   private static final long DRAIN_MILLIS = 5_000;
 
@@ -52,6 +44,8 @@ public final class RunningMember implements Member {
   private final AtomicBoolean closed = new AtomicBoolean();
 
   private final MemberComponents parts;
+  private final LocalComponents local;
+  private final PeerComponents peers;
 
   /// Starts members.
   public static final Member.Start START =
@@ -84,76 +78,28 @@ public final class RunningMember implements Member {
     this.events = events;
     self = new MemberId(config.identity().memberId());
     parts = new MemberComponents(config, port, listeners, events, this::failed, this::removed);
+    local = parts.local;
+    peers = parts.peers;
   }
 
   // ---- Start
 
   private void run() {
-    if (parts.recovered.cluster().isRemoved(self)) {
+    if (parts.wasRemoved()) {
       removed();
       return;
     }
     events.opened();
-    parts.network.start(
-        parts.views, parts.backend, parts.leases, parts.ids, parts.snapshotSender, parts.hashes);
-    introducePeers();
-    parts.log.start();
-    parts.apply.start();
-    parts.compaction.start();
-    parts.hub.start();
-    Timers.every(parts.housekeeping, 1, TimeUnit.SECONDS, parts.heap::poll);
-    parts.logTrimmer.start(parts.housekeeping);
-    parts.raftStage.start(
-        new RaftStage.Running(
-            parts.replica(new ReplicaListener()),
-            parts.log.gauges(),
-            parts::appliedIndex,
-            parts.backend::publish,
-            parts::flush,
-            new LeaderWatch()::poll));
-    var leaseDriver =
-        new LeaseDriver(
-            parts.raftStage, parts.lessor, parts.ids, parts.views, parts.backend.counters());
-    parts.raftStage.loop().execute(leaseDriver::start);
-    parts.v2.start(parts.raftStage.loop(), parts.backend);
-    startTimers();
-    LOG.info(
-        "member {} started at applied index {}",
-        self,
-        parts.stateHolder.current().kv().appliedIndex());
-  }
-
-  private void introducePeers() {
-    List<NamedMember> named =
-        switch (config.bootstrapMode()) {
-          case BootstrapMode.NewCluster(List<NamedMember> members) -> members;
-          case BootstrapMode.Join(List<NamedMember> members) -> members;
-          case BootstrapMode.Resume _ -> List.of();
-        };
-    for (NamedMember member : named) {
-      if (member.memberId() != self.value()) {
-        parts.network.introduce(new MemberId(member.memberId()), member.peerUrls());
-      }
-    }
-    parts.raftStage.loop().execute(() -> parts.network.follow(parts.recovered.cluster()));
-  }
-
-  private void startTimers() {
-    var loop = parts.raftStage.loop();
-    long progressMillis =
-        Math.clamp(config.timing().watchProgressInterval().toMillis() / 10, 10, 10_000);
-    Timers.every(loop, progressMillis, TimeUnit.MILLISECONDS, parts.hub::notifyProgress);
-    Timers.every(loop, SWEEP_MILLIS, TimeUnit.MILLISECONDS, parts.hub::sweep);
-    Timers.every(loop, SWEEP_MILLIS, TimeUnit.MILLISECONDS, parts.authentication::sweep);
-    AutoCompactor.start(config.limits().retention(), parts.raft, parts.views, parts.backend, loop);
-    new ArchiveDriver(parts.raft, parts.views, parts.backend, parts.network.leaderClient())
-        .start(loop);
-    parts.comparison.start();
-    parts.space.start(parts.admission);
+    parts.start(new ReplicaListener(), () -> new LeaderWatch()::poll);
     if (config.bootstrapMode() instanceof BootstrapMode.Resume
-        && !parts.comparison.runsBeforeServing()) {
-      Timers.after(loop, OPEN_WITHOUT_QUORUM_MILLIS, TimeUnit.MILLISECONDS, this::openListeners);
+        && !peers.comparison.runsBeforeServing()) {
+      Timers.after(
+          local.raftStage.loop(),
+          OPEN_WITHOUT_QUORUM_MILLIS,
+          TimeUnit.MILLISECONDS,
+          this::openListeners);
     }
+    LOG.info("member {} started at applied index {}", self, parts.appliedIndex());
   }
 
   /// Ends the streams that require a leader after three election timeouts without one. Counts
@@ -168,23 +114,23 @@ public final class RunningMember implements Member {
     void poll() {
       long now = System.nanoTime();
       if (now - lastNanos > TimeUnit.MILLISECONDS.toNanos(2L * config.timing().tickMillis())
-          && parts.raft.isLeader()) {
-        parts
+          && local.raft.isLeader()) {
+        local
             .backend
             .counters()
             .heartbeatsFailed
-            .add(Math.max(0, parts.raft.cluster().members().size() - 1));
+            .add(Math.max(0, local.raft.cluster().members().size() - 1));
       }
       lastNanos = now;
-      leaderlessTicks = parts.raft.leaderId() == 0 ? leaderlessTicks + 1 : 0;
+      leaderlessTicks = local.raft.leaderId() == 0 ? leaderlessTicks + 1 : 0;
       if (leaderlessTicks == 3 * config.timing().electionTicks()) {
-        parts.streams.endLeaderless();
+        local.streams.endLeaderless();
       }
-      if (leaderlessTicks == 0 || !parts.backend.verdict().wantsWitness()) {
-        parts.leaderSearch.end();
+      if (leaderlessTicks == 0 || !local.backend.verdict().wantsWitness()) {
+        peers.leaderSearch.end();
       } else if (leaderlessTicks % Math.ceilDiv(SEARCH_MILLIS, config.timing().tickMillis()) == 0) {
-        var voters = parts.raft.cluster().membership().voters();
-        parts.leaderSearch.ask(voters.stream().filter(voter -> !voter.equals(self)).toList());
+        var voters = local.raft.cluster().membership().voters();
+        peers.leaderSearch.ask(voters.stream().filter(voter -> !voter.equals(self)).toList());
       }
     }
   }
@@ -195,8 +141,7 @@ public final class RunningMember implements Member {
           .name("open-listeners")
           .start(() -> {
             try {
-              listeners.open(
-                  parts.services(), parts.v2, parts.backend, parts.authentication::isRoot);
+              parts.serve(listeners);
             } catch (RuntimeException failure) {
               failed(failure);
             }
@@ -214,21 +159,21 @@ public final class RunningMember implements Member {
     @Override
     public void leadershipChanged(Leadership leadership) {
       boolean leads = leadership.role() == RoleName.LEADER;
-      parts.network.follow(leadership.leader());
+      peers.network.follow(leadership.leader());
       if (!leadership.leader().equals(leader)) {
         logLeaderChange(leadership.leader(), leadership.term());
         leader = leadership.leader();
         if (!leader.isNone()) {
-          parts.backend.counters().leaderChanges.increment();
+          local.backend.counters().leaderChanges.increment();
         }
       }
       if (leads && leading != leadership.term()) {
         leading = leadership.term();
         LOG.info("{} became leader at term {}", self, leading);
-        parts.lessor.lead(leadership.term(), System.nanoTime());
+        local.lessor.lead(leadership.term(), System.nanoTime());
       } else if (!leads && leading != 0) {
         leading = 0;
-        parts.lessor.follow();
+        local.lessor.follow();
       }
     }
 
@@ -250,7 +195,7 @@ public final class RunningMember implements Member {
 
     @Override
     public void clusterChanged(Cluster cluster) {
-      parts.network.follow(cluster);
+      peers.network.follow(cluster);
     }
 
     @Override
@@ -258,7 +203,7 @@ public final class RunningMember implements Member {
       LOG.atInfo()
           .addKeyValue("local-member-id", self)
           .log("published local member to cluster through raft");
-      parts.comparison.beforeServing(RunningMember.this::openListeners);
+      peers.comparison.beforeServing(RunningMember.this::openListeners);
     }
 
     /// Stops after a delay. Peers still need this member's acknowledgement, and one of its own
@@ -267,7 +212,7 @@ public final class RunningMember implements Member {
     public void removed() {
       long millis = (long) config.timing().electionTicks() * config.timing().tickMillis();
       Timers.after(
-          parts.raftStage.loop(), millis, TimeUnit.MILLISECONDS, RunningMember.this::removed);
+          local.raftStage.loop(), millis, TimeUnit.MILLISECONDS, RunningMember.this::removed);
     }
   }
 
@@ -290,7 +235,7 @@ public final class RunningMember implements Member {
 
   @Override
   public LocalStatus status() {
-    return parts.backend;
+    return local.backend;
   }
 
   @Override
@@ -300,21 +245,19 @@ public final class RunningMember implements Member {
     }
     stopping.set(true);
     if (graceful) {
-      parts.departure.awaitCutOver();
+      peers.departure.awaitCutOver();
     }
-    parts.backend.drain();
-    parts.space.close();
-    parts.admission.drain();
+    parts.drain();
     if (graceful) {
-      parts.departure.handOver();
+      peers.departure.handOver();
     }
     // The connections close first. etcd's Go client logs in before it resumes a watch, and ends the
     // watch if the next server does not know that token.
     listeners.drain(Integer.MAX_VALUE);
-    parts.streams.stop();
+    local.streams.stop();
     // Calls that outlast the drain get an answer before their connections close.
     long drainMillis = graceful ? DRAIN_MILLIS : 0;
-    parts.raftStage.stopAfter(drainMillis);
+    local.raftStage.stopAfter(drainMillis);
     listeners.close(drainMillis + LAST_ANSWERS_MILLIS);
     parts.close(graceful);
   }
