@@ -17,9 +17,6 @@ import java.nio.file.Path;
 /// A deletion takes space until a compaction. So the space for the deletion of all keys does not
 /// count as free, or a full store could not be emptied.
 public final class MemberDisk {
-  /// A deletion writes its key to HISTORY and VERSIONS, and as a tombstone to LIVE and LEASE_KEYS.
-  private static final int ROWS_PER_DELETION = 4;
-
   /// A large store does not give up half of its disk. It may have to be emptied in parts.
   private static final long MAX_DELETION_BYTES = 1 << 30;
 
@@ -43,12 +40,11 @@ public final class MemberDisk {
 
   /// @param actual the state's disk as it is
   /// @param usable the fuller disk of state and log, without the space for deletions
-  /// @param deletionBytes the disk space that the deletion of all keys would take
   /// @param temporaryBytes see [RocksStore#temporaryBytes]; measured only within the margin
   record Measurement(
       DiskSpace actual,
       DiskSpace usable,
-      long deletionBytes,
+      DeletionCost deletion,
       long reserveBytes,
       long temporaryBytes) {
     /// Whether half of the margin is gone. A RocksDB compaction returns its space in a moment, so
@@ -65,7 +61,7 @@ public final class MemberDisk {
     this.stateHolder = stateHolder;
     this.reserve = reserve;
     DiskSpace actual = DiskSpace.of(state);
-    latest = new Measurement(actual, actual, 0, 0, 0);
+    latest = new Measurement(actual, actual, DeletionCost.NONE, 0, 0);
   }
 
   /// The space for new data, as last measured.
@@ -113,9 +109,10 @@ public final class MemberDisk {
         actual.freeBytes()
             + reserveBytes
             - Math.min(actual.flushBytes(), (actual.freeBytes() + reserveBytes) / 4));
-    long deletion = ROWS_PER_DELETION * Math.min(keyBytes, store.bytesOnDisk(KeyRange.ALL));
+    DeletionCost deletion =
+        DeletionCost.of(keyBytes, store.bytesOnDisk(KeyRange.ALL), store.bytesOnDisk());
     // A deletion may use the reserve.
-    long kept = Math.max(0, Math.min(deletion, MAX_DELETION_BYTES) - reserveBytes);
+    long kept = Math.max(0, Math.min(deletion.ofAllKeys(), MAX_DELETION_BYTES) - reserveBytes);
     var ofState = new DiskSpace(Math.max(0, actual.freeBytes() - kept), actual.totalBytes());
     DiskSpace ofLog = DiskSpace.of(log);
     boolean isLogFuller =
@@ -136,7 +133,8 @@ public final class MemberDisk {
     long room = now.actual().freeBytes() + now.reserveBytes();
     // Merges need room too, or the deleted values would stay on the disk.
     long limit = Math.max(room / 4, room - now.actual().marginBytes() + now.actual().flushBytes());
-    return now.deletionBytes() <= limit || ROWS_PER_DELETION * deletedBytes(command) <= limit;
+    return now.deletion().ofAllKeys() <= limit
+        || now.deletion().ofRange(deletedBytes(command)) <= limit;
   }
 
   private long deletedBytes(Object request) {

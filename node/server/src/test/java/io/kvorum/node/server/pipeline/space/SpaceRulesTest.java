@@ -122,7 +122,7 @@ final class SpaceRulesTest {
   /// Its margin is 100 bytes.
   private static MemberDisk.Measurement disk(long free, long reserve, long temporary) {
     var disk = new DiskSpace(free, 800);
-    return new MemberDisk.Measurement(disk, disk, 0, reserve, temporary);
+    return new MemberDisk.Measurement(disk, disk, DeletionCost.NONE, reserve, temporary);
   }
 
   @Test
