@@ -236,9 +236,7 @@ final class Workspace implements Keyspace {
     complete(state);
     store.write(batch);
     readAhead.written(cells.keySet(), state.appliedIndex());
-    batch = store.newBatch();
-    attachmentsChanged = false;
-    forgetCells();
+    startBatch();
   }
 
   /// Like `commit`, but never waits. The workspace takes no further changes.
@@ -257,20 +255,16 @@ final class Workspace implements Keyspace {
     withBytes(state).write(batch);
   }
 
-  /// From now on the rows go to a loader, for an import that writes the key counts and the state
-  /// once at its end.
-  void loadInto(KvStore.Loader loader) {
-    batch = loader;
-    events = null;
-  }
-
-  /// Passes the buffered changes to the loader, and forgets them.
-  void loadRows() {
+  /// Like `commit`, for an import that writes the key counts and the state once at its end.
+  void commitRows() {
     writeChangedCells();
-    forgetCells();
+    store.write(batch);
+    startBatch();
   }
 
-  private void forgetCells() {
+  private void startBatch() {
+    batch = store.newBatch();
+    attachmentsChanged = false;
     cells.clear();
     leases.clear();
     readBytes = 0;
