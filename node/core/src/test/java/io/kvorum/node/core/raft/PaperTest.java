@@ -3,7 +3,6 @@ package io.kvorum.node.core.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.node.core.fakes.MemoryLog;
 import io.kvorum.node.core.invariant.Invariant;
 import java.util.ArrayList;
 import java.util.List;

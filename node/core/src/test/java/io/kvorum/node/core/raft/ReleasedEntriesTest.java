@@ -2,7 +2,6 @@ package io.kvorum.node.core.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.core.fakes.MemoryLog;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;

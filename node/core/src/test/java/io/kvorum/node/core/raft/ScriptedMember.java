@@ -1,6 +1,5 @@
 package io.kvorum.node.core.raft;
 
-import io.kvorum.node.core.fakes.MemoryLog;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,12 +1,6 @@
-package io.kvorum.node.core.fakes;
+package io.kvorum.node.core.raft;
 
 import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.raft.Entry;
-import io.kvorum.node.core.raft.HardState;
-import io.kvorum.node.core.raft.LogPosition;
-import io.kvorum.node.core.raft.LogView;
-import io.kvorum.node.core.raft.Ready;
-import io.kvorum.node.core.raft.Snapshot;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
