@@ -8,6 +8,7 @@ import io.kvorum.bench.load.Connections;
 import io.kvorum.bench.load.SecurityOptions;
 import io.kvorum.node.client.ChannelFactory;
 import io.kvorum.node.client.ClientEndpoint;
+import io.kvorum.node.net.files.FileTree;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;
@@ -29,7 +30,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
@@ -481,10 +481,8 @@ public final class BenchCluster implements AutoCloseable {
   }
 
   private static void delete(Path directory) {
-    try (Stream<Path> files = Files.walk(directory)) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
-      }
+    try {
+      FileTree.delete(directory);
     } catch (IOException e) {
       System.err.println("bench: cannot remove " + directory + ": " + e.getMessage());
     }

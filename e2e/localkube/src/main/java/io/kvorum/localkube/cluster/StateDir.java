@@ -3,12 +3,12 @@ package io.kvorum.localkube.cluster;
 import io.kvorum.localkube.api.ApiClient;
 import io.kvorum.localkube.api.Credentials;
 import io.kvorum.localkube.json.Json;
+import io.kvorum.node.net.files.FileTree;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -63,11 +63,7 @@ public record StateDir(Path root) {
       entries = listed.filter(entry -> !entry.endsWith(LOCAL)).toList();
     }
     for (Path entry : entries) {
-      try (Stream<Path> files = Files.walk(entry)) {
-        for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-          Files.deleteIfExists(file);
-        }
-      }
+      FileTree.delete(entry);
     }
     return !Files.exists(root.resolve(LOCAL)) && Files.deleteIfExists(root);
   }

@@ -3,14 +3,13 @@ package io.kvorum.localkube.demo;
 import io.kvorum.localkube.cluster.LocalKube;
 import io.kvorum.localkube.programs.KubernetesPrograms;
 import io.kvorum.localkube.up.Installation;
+import io.kvorum.node.net.files.FileTree;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -73,10 +72,8 @@ public final class DemoCommand implements Callable<Integer> {
       spec.commandLine().getOut().println("Kept " + directory);
       return;
     }
-    try (Stream<Path> files = Files.walk(directory)) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.deleteIfExists(file);
-      }
+    try {
+      FileTree.delete(directory);
     } catch (IOException e) {
       spec.commandLine()
           .getErr()

@@ -7,15 +7,14 @@ import io.kvorum.localkube.cluster.StateDir;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.json.PodJson;
 import io.kvorum.localkube.kubelet.Nodes;
+import io.kvorum.node.net.files.FileTree;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /// Injects machine failures into a local Kubernetes. Works from any process on the same machine.
 public final class Faults implements AutoCloseable {
@@ -132,10 +131,8 @@ public final class Faults implements AutoCloseable {
   /// Deletes a directory, retrying because a dying process may still be writing to it.
   private static void remove(Path directory) throws IOException {
     for (int attempt = 0; Files.exists(directory); attempt++) {
-      try (Stream<Path> files = Files.walk(directory)) {
-        for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-          Files.deleteIfExists(file);
-        }
+      try {
+        FileTree.delete(directory);
       } catch (NoSuchFileException e) {
         if (attempt > 10) {
           throw e;

@@ -1,5 +1,6 @@
 package io.kvorum.localkube.programs;
 
+import io.kvorum.node.net.files.FileTree;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.channels.FileChannel;
@@ -8,10 +9,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /// The directory that keeps the downloaded programs. It appears whole or not at all: one caller at
 /// a time downloads beside it, and renames the result.
@@ -73,15 +72,15 @@ record ProgramCache(Path dir) {
       throws IOException, InterruptedException {
     Path partial = dir.resolveSibling("partial");
     // A killed download leaves its files, and its package manager may still write to them.
-    delete(partial);
+    FileTree.delete(partial);
     Path scratch = Files.createTempDirectory(Files.createDirectories(partial), "");
     try {
       Path programs = Files.createDirectory(scratch.resolve("programs"));
       source.fetch(programs, scratch, progress);
-      delete(dir);
+      FileTree.delete(dir);
       Files.move(programs, dir, StandardCopyOption.ATOMIC_MOVE);
     } finally {
-      delete(partial);
+      FileTree.delete(partial);
     }
   }
 
@@ -99,15 +98,5 @@ record ProgramCache(Path dir) {
             String.join("\n", tried),
             String.join(", ", KubernetesPrograms.REQUIRED),
             KubernetesPrograms.DIRECTORY_VARIABLE);
-  }
-
-  private static void delete(Path directory) throws IOException {
-    if (Files.exists(directory)) {
-      try (Stream<Path> files = Files.walk(directory)) {
-        for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-          Files.delete(file);
-        }
-      }
-    }
   }
 }

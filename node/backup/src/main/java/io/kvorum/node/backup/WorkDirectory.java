@@ -1,8 +1,8 @@
 package io.kvorum.node.backup;
 
 import io.kvorum.node.etcdformat.PortableFiles;
+import io.kvorum.node.net.files.FileTree;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.DirectoryStream;
@@ -10,8 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.Comparator;
-import java.util.stream.Stream;
 
 /// A private directory for the files of one run, which is removed when the run ends.
 ///
@@ -77,17 +75,10 @@ public final class WorkDirectory implements AutoCloseable {
 
   /// Removes a file, or a directory with its contents, if it exists.
   public static void remove(Path path) {
-    if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
-      return;
-    }
-    try (Stream<Path> tree = Files.walk(path)) {
-      for (Path each : tree.sorted(Comparator.reverseOrder()).toList()) {
-        Files.deleteIfExists(each);
-      }
+    try {
+      FileTree.delete(path);
     } catch (IOException e) {
       throw ArchiveException.of(path, e);
-    } catch (UncheckedIOException e) {
-      throw ArchiveException.of(path, new IOException(e));
     }
   }
 

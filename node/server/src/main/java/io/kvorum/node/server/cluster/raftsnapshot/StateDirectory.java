@@ -1,19 +1,17 @@
 package io.kvorum.node.server.cluster.raftsnapshot;
 
 import io.kvorum.node.core.raft.LogPosition;
+import io.kvorum.node.net.files.FileTree;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -85,7 +83,6 @@ public final class StateDirectory {
             }
             channel.force(true);
           }
-          return mark;
         });
     sync(received);
   }
@@ -138,40 +135,16 @@ public final class StateDirectory {
           try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
           }
-          return directory;
         });
   }
 
   /// Deletes a directory recursively.
   public static void delete(Path tree) {
-    if (!Files.exists(tree)) {
-      return;
-    }
-    run(
-        "delete " + tree,
-        () ->
-            Files.walkFileTree(
-                tree,
-                new SimpleFileVisitor<>() {
-                  @Override
-                  public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
-                      throws IOException {
-                    Files.delete(file);
-                    return FileVisitResult.CONTINUE;
-                  }
-
-                  @Override
-                  public FileVisitResult postVisitDirectory(
-                      Path visited, @org.jspecify.annotations.Nullable IOException failure)
-                      throws IOException {
-                    Files.delete(visited);
-                    return FileVisitResult.CONTINUE;
-                  }
-                }));
+    run("delete " + tree, () -> FileTree.delete(tree));
   }
 
   private interface Action {
-    Object run() throws IOException;
+    void run() throws IOException;
   }
 
   private static void run(String operation, Action action) {
