@@ -8,11 +8,11 @@ import io.kvorum.node.config.ProxyConfigReader;
 import io.kvorum.node.config.ProxyConfigReader.Request;
 import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.config.Version;
+import io.kvorum.node.net.process.Signals;
 import io.kvorum.node.proxy.grpc.GrpcProxy;
 import io.kvorum.node.proxy.tcp.TcpGateway;
 import io.kvorum.node.transport.logging.Logs;
 import io.kvorum.node.transport.process.ProcessExit;
-import io.kvorum.node.transport.process.Signals;
 import io.kvorum.node.transport.process.SystemdNotify;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -58,7 +58,7 @@ public final class ProxyLauncher {
     Signals.listen(signal -> ProcessExit.onStopSignal(asked.complete(signal), signal));
     try (AutoCloseable _ = start(config)) {
       SystemdNotify.notifyReady();
-      Signals.logReceived(asked.join());
+      ProcessExit.logSignal(asked.join());
     } catch (StartFailure e) {
       return ProcessExit.logReason(e);
     } catch (Exception e) {

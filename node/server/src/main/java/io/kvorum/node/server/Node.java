@@ -31,7 +31,6 @@ import io.kvorum.node.transport.logging.RateLimitedLog;
 import io.kvorum.node.transport.port.EarlySockets;
 import io.kvorum.node.transport.port.EventLoops;
 import io.kvorum.node.transport.process.ProcessExit;
-import io.kvorum.node.transport.process.Signals;
 import io.kvorum.node.transport.process.SystemdNotify;
 import io.kvorum.node.transport.tls.NodeTls;
 import java.io.IOException;
@@ -183,7 +182,7 @@ final class Node {
       SystemdNotify.notifyReady();
       return switch (awaitEnd()) {
         case End.Asked(int signal) -> {
-          Signals.logReceived(signal);
+          ProcessExit.logSignal(signal);
           yield ExitCode.GRACEFUL;
         }
         case End.Stopped(StopReason reason) -> exitCode(reason);
@@ -317,7 +316,7 @@ final class Node {
   private ExitCode await(Member member) {
     return switch (awaitEnd()) {
       case End.Asked(int signal) -> {
-        Signals.logReceived(signal);
+        ProcessExit.logSignal(signal);
         log.atInfo().addKeyValue("name", config.name()).log("closing etcd server");
         member.close(!isScratch);
         log.info("stopped serving peer traffic");

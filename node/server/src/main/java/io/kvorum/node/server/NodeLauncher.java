@@ -6,11 +6,11 @@ import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.config.NodeConfigReader;
 import io.kvorum.node.config.NodeConfigReader.Request;
 import io.kvorum.node.config.StartFailure;
+import io.kvorum.node.net.process.Signals;
 import io.kvorum.node.server.cluster.peer.ClusterProbe;
 import io.kvorum.node.server.member.Member;
 import io.kvorum.node.transport.logging.Logs;
 import io.kvorum.node.transport.process.ProcessExit;
-import io.kvorum.node.transport.process.Signals;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -70,7 +70,7 @@ final class NodeLauncher {
   private static void onSignal(Node node, int signal) {
     ProcessExit.onStopSignal(node.stop(signal), signal);
     if (node.isStarting()) {
-      Signals.logReceived(signal);
+      ProcessExit.logSignal(signal);
       ProcessExit.now(ExitCode.GRACEFUL.code());
     }
   }

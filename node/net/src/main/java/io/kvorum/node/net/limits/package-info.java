@@ -1,4 +1,4 @@
-/// The limits on which members and the operator must agree, and the CPU limit of a process.
+/// The limits on which members and the operator must agree, and the limits of a process.
 @NullMarked
 package io.kvorum.node.net.limits;
 

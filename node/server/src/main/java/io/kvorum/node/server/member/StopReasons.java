@@ -7,9 +7,9 @@ import io.kvorum.node.core.log.DamagedLogException;
 import io.kvorum.node.core.log.DiskFailedException;
 import io.kvorum.node.core.log.IncompatibleLogException;
 import io.kvorum.node.core.raft.LostEntriesException;
+import io.kvorum.node.net.limits.OversizedEntries;
 import io.kvorum.node.server.pipeline.MemberEvents.StopReason;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
-import io.kvorum.node.transport.limits.OversizedEntries;
 import java.io.UncheckedIOException;
 
 /// Maps a stage's failure to the reason for which the member stops.

@@ -1,7 +1,7 @@
 package io.kvorum.node.server.offline;
 
 import io.kvorum.node.config.ExitCode;
-import io.kvorum.node.transport.process.Signals;
+import io.kvorum.node.net.process.Signals;
 import java.io.PrintStream;
 import java.util.concurrent.Semaphore;
 

@@ -2,9 +2,9 @@ package io.kvorum.node.transport.internals;
 
 import io.grpc.Status;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.kvorum.node.net.limits.OversizedEntries;
 import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.transport.limits.ConnectionMemory;
-import io.kvorum.node.transport.limits.OversizedEntries;
 import io.kvorum.node.transport.limits.Reservation;
 import io.kvorum.node.transport.limits.Upload;
 import io.kvorum.node.transport.rpc.ApiError;

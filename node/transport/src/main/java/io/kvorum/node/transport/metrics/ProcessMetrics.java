@@ -1,6 +1,6 @@
 package io.kvorum.node.transport.metrics;
 
-import io.kvorum.node.transport.limits.OpenFiles;
+import io.kvorum.node.net.limits.OpenFiles;
 import io.kvorum.node.transport.logging.Logs;
 import io.kvorum.node.transport.logging.RejectionLog;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;

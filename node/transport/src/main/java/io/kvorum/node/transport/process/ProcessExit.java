@@ -2,6 +2,7 @@ package io.kvorum.node.transport.process;
 
 import io.kvorum.node.config.ExitCode;
 import io.kvorum.node.config.StartFailure;
+import io.kvorum.node.net.process.Signals;
 import io.kvorum.node.transport.logging.Logs;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
@@ -65,6 +66,13 @@ public final class ProcessExit {
   /// Ends the process at once, with the exit code of a signal.
   public static void bySignal(int signal) {
     now(SIGNAL_BASE + signal);
+  }
+
+  /// Logs the signal as the reason to stop, with etcd's message.
+  public static void logSignal(int number) {
+    LOG.atInfo()
+        .addKeyValue("signal", number == Signals.SIGINT ? "interrupt" : "terminated")
+        .log("received signal; shutting down");
   }
 
   /// Bounds the graceful stop that a first signal asks for. A second signal stops at once.

@@ -1,4 +1,4 @@
-/// Signals, the exit of the process, and the readiness notification for systemd.
+/// The exit of the process, and the readiness notification for systemd.
 @NullMarked
 package io.kvorum.node.transport.process;
 

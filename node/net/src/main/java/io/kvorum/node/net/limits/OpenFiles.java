@@ -1,4 +1,4 @@
-package io.kvorum.node.transport.limits;
+package io.kvorum.node.net.limits;
 
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,8 +1,7 @@
-package io.kvorum.node.transport.process;
+package io.kvorum.node.net.process;
 
 import java.lang.reflect.Proxy;
 import java.util.function.IntConsumer;
-import org.slf4j.LoggerFactory;
 
 /// Handles the signals that stop a process.
 ///
@@ -12,7 +11,7 @@ import org.slf4j.LoggerFactory;
 public final class Signals {
 
   private static final int SIGHUP = 1;
-  private static final int SIGINT = 2;
+  public static final int SIGINT = 2;
   private static final int SIGTERM = 15;
 
   private Signals() {}
@@ -23,14 +22,6 @@ public final class Signals {
     handle("TERM", SIGTERM, listener);
     handle("INT", SIGINT, listener);
     handle("HUP", SIGHUP, listener);
-  }
-
-  /// Logs the signal as the reason to stop, with etcd's message.
-  public static void logReceived(int number) {
-    LoggerFactory.getLogger("node")
-        .atInfo()
-        .addKeyValue("signal", number == SIGINT ? "interrupt" : "terminated")
-        .log("received signal; shutting down");
   }
 
   private static void handle(String name, int number, IntConsumer listener) {

@@ -1,9 +1,7 @@
-package io.kvorum.node.transport.limits;
+package io.kvorum.node.net.limits;
 
-import io.kvorum.node.net.limits.RequestLimit;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
-import org.slf4j.LoggerFactory;
 
 /// Remembers the largest entry that this process must take, but would not have admitted. It tries
 /// anyway: the limit has a wide margin, and the quorum may depend on this member.
@@ -18,7 +16,8 @@ public final class OversizedEntries {
   public static void expect(long bytes) {
     long mebibytes = Math.ceilDiv(bytes, MIB);
     if (LARGEST_MEBIBYTES.getAndAccumulate(mebibytes, Math::max) < mebibytes) {
-      LoggerFactory.getLogger(OversizedEntries.class).warn(advice().orElseThrow());
+      System.getLogger(OversizedEntries.class.getName())
+          .log(System.Logger.Level.WARNING, advice().orElseThrow());
     }
   }
 
