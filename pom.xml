@@ -21,6 +21,7 @@
     <module>node/etcdformat</module>
     <module>node/backup</module>
     <module>node/standby</module>
+    <module>node/datadir</module>
     <module>node/proxy</module>
     <module>node/sim</module>
     <module>node/server</module>
@@ -387,6 +388,11 @@
       <dependency>
         <groupId>io.kvorum</groupId>
         <artifactId>node-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>node-datadir</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

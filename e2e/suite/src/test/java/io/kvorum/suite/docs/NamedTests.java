@@ -20,6 +20,7 @@ final class NamedTests {
           "node/transport",
           "node/storage",
           "node/etcdformat",
+          "node/datadir",
           "node/backup",
           "node/client",
           "node/proxy",

@@ -2,11 +2,11 @@ package io.kvorum.node.server;
 
 import io.kvorum.node.config.ExitCode;
 import io.kvorum.node.config.ProxyConfigReader;
+import io.kvorum.node.datadir.StopReasons;
 import io.kvorum.node.net.process.Signals;
 import io.kvorum.node.proxy.ProxyLauncher;
 import io.kvorum.node.server.cluster.peer.GrpcClusterProbe;
 import io.kvorum.node.server.member.RunningMember;
-import io.kvorum.node.server.member.StopReasons;
 import io.kvorum.node.server.offline.OfflineCommands;
 import io.kvorum.node.transport.logging.Logs;
 import io.kvorum.node.transport.process.ProcessExit;

@@ -3,6 +3,7 @@ package io.kvorum.node.server;
 import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.config.Url;
 import io.kvorum.node.config.Version;
+import io.kvorum.node.datadir.DataDirectory;
 import io.kvorum.node.server.cluster.bootstrap.Bootstrap;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.transport.port.Listener;
@@ -18,7 +19,7 @@ final class MemberConfigs {
   static MemberConfig of(
       NodeConfig config,
       Bootstrap.Decision decision,
-      MemberConfig.Directories directories,
+      DataDirectory.Directories directories,
       MemberConfig.Peers peers,
       NodeTls tls) {
     return new MemberConfig(

@@ -1,7 +1,7 @@
 package io.kvorum.node.server;
 
 import io.grpc.ServerServiceDefinition;
-import io.kvorum.node.server.cluster.bootstrap.DataDirectory;
+import io.kvorum.node.datadir.DataDirectory;
 import io.kvorum.node.server.listener.ClientListeners;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.transport.http.HttpCall;

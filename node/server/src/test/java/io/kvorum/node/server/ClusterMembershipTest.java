@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.config.Retention;
+import io.kvorum.node.datadir.StopReason;
 import io.kvorum.node.proto.etcd.Member;
 import io.kvorum.node.proto.etcd.MemberAddRequest;
 import io.kvorum.node.proto.etcd.MemberListRequest;
@@ -17,7 +18,6 @@ import io.kvorum.node.proto.etcd.MemberUpdateRequest;
 import io.kvorum.node.proto.etcd.MoveLeaderRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.server.config.MemberConfig;
-import io.kvorum.node.server.pipeline.MemberEvents.StopReason;
 import io.kvorum.testkit.Await;
 import java.nio.file.Path;
 import java.util.List;

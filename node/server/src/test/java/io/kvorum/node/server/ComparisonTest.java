@@ -8,12 +8,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
+import io.kvorum.node.datadir.StopReason;
 import io.kvorum.node.proto.etcd.AlarmMember;
 import io.kvorum.node.proto.etcd.AlarmRequest;
 import io.kvorum.node.proto.etcd.AlarmType;
 import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.MemberRemoveRequest;
-import io.kvorum.node.server.pipeline.MemberEvents;
 import io.kvorum.node.storage.rocksdb.RocksStore;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
 import io.kvorum.testkit.Await;
@@ -126,7 +126,7 @@ final class ComparisonTest {
 
   private static void assertEnds(LocalCluster.Node wrong) throws Exception {
     assertThat(wrong.stopped().get(LocalCluster.BOUND.toSeconds(), TimeUnit.SECONDS))
-        .isInstanceOf(MemberEvents.StopReason.Damaged.class);
+        .isInstanceOf(StopReason.Damaged.class);
     wrong.kill();
   }
 

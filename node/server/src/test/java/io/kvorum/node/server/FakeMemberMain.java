@@ -1,6 +1,7 @@
 package io.kvorum.node.server;
 
 import io.grpc.stub.StreamObserver;
+import io.kvorum.node.datadir.StopReason;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
@@ -65,9 +66,8 @@ public final class FakeMemberMain {
       observer.onNext(RangeResponse.getDefaultInstance());
       observer.onCompleted();
       switch (request.getKey().toStringUtf8()) {
-        case "removed" -> events.stopping(new MemberEvents.StopReason.Removed());
-        case "damaged" ->
-            events.stopping(new MemberEvents.StopReason.Damaged(new IOException("a bad block")));
+        case "removed" -> events.stopping(new StopReason.Removed());
+        case "damaged" -> events.stopping(new StopReason.Damaged(new IOException("a bad block")));
         case "defect" ->
             Thread.ofPlatform()
                 .start(() -> {
@@ -77,7 +77,7 @@ public final class FakeMemberMain {
         case "leak" -> Thread.ofPlatform().start(this::fillHeap);
         case "hang" -> member.hangs = true;
         case String text when text.contains(" ") ->
-            events.stopping(new MemberEvents.StopReason.DiskFailed(new IOException(text)));
+            events.stopping(new StopReason.DiskFailed(new IOException(text)));
         case String _ -> {}
       }
     }

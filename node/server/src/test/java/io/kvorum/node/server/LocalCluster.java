@@ -16,6 +16,9 @@ import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.config.Retention;
 import io.kvorum.node.config.TokenSpec;
 import io.kvorum.node.core.kv.model.Identity;
+import io.kvorum.node.datadir.DataDirectory;
+import io.kvorum.node.datadir.NamedMember;
+import io.kvorum.node.datadir.StopReason;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
@@ -27,7 +30,6 @@ import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.cluster.peer.PeerPort;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.config.MemberConfig.BootstrapMode;
-import io.kvorum.node.server.config.MemberConfig.NamedMember;
 import io.kvorum.node.server.listener.ClientListeners;
 import io.kvorum.node.server.member.Member;
 import io.kvorum.node.server.member.RunningMember;
@@ -187,7 +189,7 @@ public final class LocalCluster implements AutoCloseable {
     private @Nullable Member member;
     private @Nullable TestListeners listeners;
     private @Nullable ManagedChannel channel;
-    private CompletableFuture<MemberEvents.StopReason> stopped = new CompletableFuture<>();
+    private CompletableFuture<StopReason> stopped = new CompletableFuture<>();
 
     private Node(long id, String name) {
       this(id, name, Loopback.next(PEER_PORT, CLIENT_PORT));
@@ -255,7 +257,7 @@ public final class LocalCluster implements AutoCloseable {
     private MemberConfig config(BootstrapMode bootstrapMode) throws IOException {
       Path home = directory.resolve(name);
       var directories =
-          new MemberConfig.Directories(
+          new DataDirectory.Directories(
               Files.createDirectories(home.resolve("log")),
               Files.createDirectories(home.resolve("state")),
               Files.createDirectories(home.resolve("received")));
@@ -307,7 +309,7 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     /// Why the member stopped by itself, once it does.
-    CompletableFuture<MemberEvents.StopReason> stopped() {
+    CompletableFuture<StopReason> stopped() {
       return stopped;
     }
 
@@ -455,8 +457,7 @@ public final class LocalCluster implements AutoCloseable {
     }
   }
 
-  private record Events(CompletableFuture<MemberEvents.StopReason> stopped)
-      implements MemberEvents {
+  private record Events(CompletableFuture<StopReason> stopped) implements MemberEvents {
     @Override
     public void opened() {}
 

@@ -2,7 +2,7 @@ package io.kvorum.node.server.api;
 
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.RecordChange;
-import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.datadir.DowngradeRecord;
 import io.kvorum.node.proto.etcd.DowngradeRequest;
 import io.kvorum.node.transport.rpc.ApiError;
 import java.util.Optional;
@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 /// is cancelled, and appears in each member's status and in backups.
 public final class DowngradeJob {
 
-  private static final Bytes RECORD = Bytes.utf8("downgrade");
   private static final Pattern VERSION =
       Pattern.compile("(\\d{1,6})\\.(\\d{1,6})(?:\\.\\d{1,6}(?:[-+].*)?)?");
 
@@ -29,11 +28,6 @@ public final class DowngradeJob {
 
     /// The request succeeds once the change is applied.
     record Change(RecordChange change) implements Decision {}
-  }
-
-  /// Returns the target version, such as 3.5.0, if a downgrade is in progress.
-  public static Optional<String> target(ReadView view) {
-    return view.record(RECORD).map(Bytes::toString);
   }
 
   /// Decides on a request, given the state after its read barrier.
@@ -54,7 +48,7 @@ public final class DowngradeJob {
   }
 
   private static Decision change(@Nullable Bytes target) {
-    return new Decision.Change(new RecordChange(RECORD, target));
+    return new Decision.Change(new RecordChange(DowngradeRecord.NAME, target));
   }
 
   private static Decision validate(

@@ -2,11 +2,12 @@ package io.kvorum.node.server.config;
 
 import io.kvorum.node.config.AuthSettings;
 import io.kvorum.node.config.NodeConfig;
+import io.kvorum.node.datadir.DataDirectory;
+import io.kvorum.node.datadir.NamedMember;
 import io.kvorum.node.transport.tls.PeerTls;
 import io.kvorum.node.transport.tls.ServerTls;
 import java.net.InetSocketAddress;
 import java.net.URI;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
@@ -27,7 +28,7 @@ import java.util.Optional;
 public record MemberConfig(
     Identity identity,
     BootstrapMode bootstrapMode,
-    Directories directories,
+    DataDirectory.Directories directories,
     Peers peers,
     List<String> advertiseClientUrls,
     NodeConfig.Timing timing,
@@ -44,13 +45,6 @@ public record MemberConfig(
 
   /// A member's identity. That of a data directory never changes.
   public record Identity(long clusterId, long memberId, String name) {}
-
-  /// A member as listed in the initial cluster or by a running cluster.
-  public record NamedMember(long memberId, String name, List<String> peerUrls, boolean learner) {
-    public NamedMember {
-      peerUrls = List.copyOf(peerUrls);
-    }
-  }
 
   /// How a member gets its first log entry.
   public sealed interface BootstrapMode {
@@ -74,13 +68,6 @@ public record MemberConfig(
     /// @param alone whether the other members are permanently lost (`--force-new-cluster`)
     record Resume(boolean alone) implements BootstrapMode {}
   }
-
-  /// The three subdirectories of the data directory. They exist and are locked by this process.
-  ///
-  /// @param log the log's segment files
-  /// @param state the state machine's store
-  /// @param received the files of an incoming snapshot
-  public record Directories(Path log, Path state, Path received) {}
 
   /// The settings for peer connections.
   ///

@@ -1,8 +1,8 @@
 package io.kvorum.node.server.member;
 
 import io.kvorum.node.core.replica.LogRetention;
+import io.kvorum.node.datadir.StateHolder;
 import io.kvorum.node.net.background.Timers;
-import io.kvorum.node.server.cluster.raftsnapshot.StateHolder;
 import io.kvorum.node.server.pipeline.RaftStage;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;

@@ -1,10 +1,10 @@
 package io.kvorum.node.server.offline;
 
+import io.kvorum.node.datadir.DataDirectory;
+import io.kvorum.node.datadir.ReadOnlyDirectory;
+import io.kvorum.node.datadir.StateDirectory;
+import io.kvorum.node.datadir.StateHolder;
 import io.kvorum.node.net.json.JsonTrees;
-import io.kvorum.node.server.cluster.bootstrap.DataDirectory;
-import io.kvorum.node.server.cluster.bootstrap.ReadOnlyDirectory;
-import io.kvorum.node.server.cluster.raftsnapshot.StateDirectory;
-import io.kvorum.node.server.cluster.raftsnapshot.StateHolder;
 import io.kvorum.node.server.offline.OfflineCommand.Report;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
 import java.nio.file.Path;

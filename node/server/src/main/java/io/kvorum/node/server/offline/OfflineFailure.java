@@ -3,9 +3,9 @@ package io.kvorum.node.server.offline;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.kvorum.node.config.StartFailure;
+import io.kvorum.node.datadir.RestoreTarget;
+import io.kvorum.node.datadir.StopReasons;
 import io.kvorum.node.net.json.JsonTrees;
-import io.kvorum.node.server.cluster.bootstrap.RestoreTarget;
-import io.kvorum.node.server.member.StopReasons;
 import java.nio.charset.StandardCharsets;
 
 /// Why an offline command has failed, in the form that `--result-file` reports.

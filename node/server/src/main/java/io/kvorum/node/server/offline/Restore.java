@@ -16,17 +16,17 @@ import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StandbyRows;
 import io.kvorum.node.core.log.LogIdentity;
 import io.kvorum.node.core.log.LogOptions;
+import io.kvorum.node.datadir.InitialState;
+import io.kvorum.node.datadir.RestoreTarget;
+import io.kvorum.node.datadir.RestoredMember;
+import io.kvorum.node.datadir.StandbyRecords;
+import io.kvorum.node.datadir.StateHolder;
 import io.kvorum.node.etcdformat.BackupContents;
 import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.DamagedBackupException;
 import io.kvorum.node.etcdformat.bolt.BoltFile;
 import io.kvorum.node.etcdformat.bolt.DamagedBoltException;
 import io.kvorum.node.net.json.JsonTrees;
-import io.kvorum.node.server.api.standby.StandbyMessages;
-import io.kvorum.node.server.cluster.bootstrap.RestoreTarget;
-import io.kvorum.node.server.cluster.bootstrap.RestoredMember;
-import io.kvorum.node.server.cluster.raftsnapshot.InitialState;
-import io.kvorum.node.server.cluster.raftsnapshot.StateHolder;
 import io.kvorum.node.server.offline.OfflineFailure.Reason;
 import io.kvorum.node.standby.Phases;
 import io.kvorum.node.storage.log.DiskLog;
@@ -77,7 +77,7 @@ final class Restore {
     static Migration of(ReadView view, boolean fenced) {
       return new Migration(
           fenced || view.alarms().stream().anyMatch(alarm -> Phases.isFence(alarm.memberId())),
-          StandbyMessages.recovered(view),
+          StandbyRecords.recovered(view),
           view.pinnedLeases());
     }
 
@@ -174,7 +174,7 @@ final class Restore {
     long revision = Math.max(Math.max(filling.revision(), skippedTo), found.scheduled());
     long compacted = compactRevision(found.scheduled(), revision);
     // A promotion that this copy has missed counts from the source's revision too.
-    long ofSource = StandbyMessages.record(migration.standby()).getSource().getRevision();
+    long ofSource = StandbyRecords.record(migration.standby()).getSource().getRevision();
     long seen = options.bumpRevision() == 0 ? 0 : Math.max(options.bumpFrom(), ofSource);
     long bumped = Math.addExact(Math.max(revision, seen), options.bumpRevision());
     long compactRevision = bumped > revision ? bumped : compacted;

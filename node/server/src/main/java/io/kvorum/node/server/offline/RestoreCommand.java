@@ -3,11 +3,11 @@ package io.kvorum.node.server.offline;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.config.Url;
 import io.kvorum.node.core.kv.model.Standby;
+import io.kvorum.node.datadir.ReadOnlyDirectory;
+import io.kvorum.node.datadir.RestoreTarget;
+import io.kvorum.node.datadir.RestoredMember;
+import io.kvorum.node.datadir.StandbyRecords;
 import io.kvorum.node.net.json.JsonTrees;
-import io.kvorum.node.server.api.standby.StandbyMessages;
-import io.kvorum.node.server.cluster.bootstrap.ReadOnlyDirectory;
-import io.kvorum.node.server.cluster.bootstrap.RestoreTarget;
-import io.kvorum.node.server.cluster.bootstrap.RestoredMember;
 import io.kvorum.node.server.offline.OfflineCommand.Option;
 import io.kvorum.node.server.offline.OfflineCommand.Report;
 import java.nio.file.Path;
@@ -128,7 +128,7 @@ final class RestoreCommand {
     }
     return source.isEmpty()
         ? Standby.NONE
-        : StandbyMessages.following(Long.parseUnsignedLong(source, 16));
+        : StandbyRecords.following(Long.parseUnsignedLong(source, 16));
   }
 
   private static Report report(String verb, ObjectNode result, Path data) {

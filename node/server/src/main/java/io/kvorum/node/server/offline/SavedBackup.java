@@ -2,11 +2,11 @@ package io.kvorum.node.server.offline;
 
 import io.kvorum.node.config.Version;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.datadir.BackupImage;
+import io.kvorum.node.datadir.StateDirectory;
 import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.SyncingOutput;
 import io.kvorum.node.etcdformat.bolt.BoltImage;
-import io.kvorum.node.server.api.export.Backups;
-import io.kvorum.node.server.cluster.raftsnapshot.StateDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -27,7 +27,7 @@ record SavedBackup(long sizeBytes, String sha256) {
   /// Writes the file, which appears only when it is whole and durable. Only its owner can read it.
   static SavedBackup write(ReadView view, Path file, ProgressLines progress) {
     progress.begin("measuring the backup");
-    BoltImage image = Backups.image(view, Version.ETCD_CLUSTER);
+    BoltImage image = BackupImage.of(view, Version.ETCD_CLUSTER);
     progress.begin("writing the backup", image.sizeBytes());
     Path part = file.resolveSibling(file.getFileName() + ".part");
     try {

@@ -2,10 +2,10 @@ package io.kvorum.node.server.offline;
 
 import io.kvorum.node.config.ExitCode;
 import io.kvorum.node.config.StartFailure;
-import io.kvorum.node.server.cluster.bootstrap.AtomicFile;
-import io.kvorum.node.server.cluster.bootstrap.RestoredMember;
-import io.kvorum.node.server.cluster.raftsnapshot.StateDirectory;
-import io.kvorum.node.server.member.StopReasons;
+import io.kvorum.node.datadir.AtomicFile;
+import io.kvorum.node.datadir.RestoredMember;
+import io.kvorum.node.datadir.StateDirectory;
+import io.kvorum.node.datadir.StopReasons;
 import io.kvorum.node.storage.log.DiskLog;
 import java.io.IOException;
 import java.io.OutputStream;

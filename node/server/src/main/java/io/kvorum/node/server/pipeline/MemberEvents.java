@@ -1,5 +1,6 @@
 package io.kvorum.node.server.pipeline;
 
+import io.kvorum.node.datadir.StopReason;
 import io.kvorum.node.transport.limits.Share;
 import java.util.function.Supplier;
 
@@ -22,22 +23,4 @@ public interface MemberEvents {
 
   /// The member must stop. The process closes it and exits with the reason's code. Called once.
   void stopping(StopReason reason);
-
-  /// Why a member stops by itself.
-  sealed interface StopReason {
-    /// It was removed from its cluster: its data must never be used again.
-    record Removed() implements StopReason {}
-
-    /// A write or sync failed, so the disk's content is unknown.
-    record DiskFailed(Throwable cause) implements StopReason {}
-
-    /// The log or state is corrupt.
-    record Damaged(Throwable cause) implements StopReason {}
-
-    /// The log, state or cluster requires a newer version of Kvorum.
-    record Newer(Throwable cause) implements StopReason {}
-
-    /// A bug in Kvorum.
-    record Defect(Throwable cause) implements StopReason {}
-  }
 }

@@ -21,6 +21,7 @@ import io.kvorum.node.core.raft.Membership;
 import io.kvorum.node.core.raft.Message;
 import io.kvorum.node.core.raft.Snapshot;
 import io.kvorum.node.core.replica.PeerMessage;
+import io.kvorum.node.datadir.StandbyRecords;
 import io.kvorum.node.etcdformat.DamagedBackupException;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.peer.Envelope;
@@ -31,7 +32,6 @@ import io.kvorum.node.proto.standby.StandbyRecord;
 import io.kvorum.node.proto.standby.StandbyState;
 import io.kvorum.node.proto.standby.UpdateStandbyRequest;
 import io.kvorum.node.server.FuzzedStore;
-import io.kvorum.node.server.api.standby.StandbyMessages;
 import io.kvorum.testkit.fuzz.FuzzTarget;
 import io.kvorum.testkit.fuzz.FuzzedParser;
 import java.lang.reflect.Method;
@@ -98,7 +98,7 @@ final class MessagesFuzzTest extends FuzzTarget {
   private void standbyUpdates(byte[] input) throws InvalidProtocolBufferException {
     MemoryStore rows = filled.checkpoint();
     KvStore.Batch batch = rows.newBatch();
-    StandbyRows.write(batch, StandbyMessages.following(2));
+    StandbyRows.write(batch, StandbyRecords.following(2));
     rows.write(batch);
     var store = FuzzedStore.of(rows);
     for (byte[] part : split(input)) {
@@ -142,7 +142,7 @@ final class MessagesFuzzTest extends FuzzTarget {
         .addKeyPermissionBuilder()
         .setKey(name);
     var record =
-        StandbyMessages.record(StandbyMessages.following(2)).toBuilder()
+        StandbyRecords.record(StandbyRecords.following(2)).toBuilder()
             .setPhase(StandbyRecord.Phase.PREPARING);
     record.getRequestBuilder();
     return join(

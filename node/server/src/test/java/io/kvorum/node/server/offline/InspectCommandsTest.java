@@ -2,8 +2,8 @@ package io.kvorum.node.server.offline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.server.cluster.bootstrap.DataDirectory;
-import io.kvorum.node.server.cluster.raftsnapshot.StateDirectory;
+import io.kvorum.node.datadir.DataDirectory;
+import io.kvorum.node.datadir.StateDirectory;
 import io.kvorum.node.server.offline.CrashedMember.Moment;
 import io.kvorum.testkit.Seeds;
 import java.io.IOException;

@@ -15,6 +15,7 @@ import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.ApplyWork;
 import io.kvorum.node.core.replica.Caller;
 import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.datadir.StopReason;
 import io.kvorum.node.transport.limits.Share;
 import io.netty.channel.EventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;

@@ -4,13 +4,11 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.datadir.BackupImage;
 import io.kvorum.node.etcdformat.BackgroundHash;
-import io.kvorum.node.etcdformat.EtcdBuckets;
 import io.kvorum.node.etcdformat.bolt.BoltImage;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.SnapshotResponse;
-import io.kvorum.node.server.api.DowngradeJob;
-import io.kvorum.node.server.cluster.raftsnapshot.StateHolder;
 import io.kvorum.node.server.pipeline.TransferThrottle;
 import io.kvorum.node.server.status.DurationHistogram;
 import java.util.concurrent.Semaphore;
@@ -50,7 +48,7 @@ public final class Backups {
 
   private void write(ReadView view, BackupCall<SnapshotResponse> call) {
     long began = System.nanoTime();
-    BoltImage image = image(view, apiVersion);
+    BoltImage image = BackupImage.of(view, apiVersion);
     LOG.info("sending a backup of {} bytes at revision {}", image.sizeBytes(), view.revision());
     try (var hash = new BackgroundHash()) {
       var stream = new Stream(call, hash, view.revision(), image.sizeBytes());
@@ -60,13 +58,6 @@ public final class Backups {
     long took = System.nanoTime() - began;
     timings.took(took);
     LOG.info("sent the backup in {} ms", TimeUnit.NANOSECONDS.toMillis(took));
-  }
-
-  /// Lays out the backup of a view, without the hash that follows it.
-  public static BoltImage image(ReadView view, String apiVersion) {
-    String downgrade = DowngradeJob.target(view).orElse("");
-    return BoltImage.layOut(
-        new EtcdBuckets(view, StateHolder.cluster(view), apiVersion, downgrade).all());
   }
 
   /// Splits the file into messages, at the client's pace.

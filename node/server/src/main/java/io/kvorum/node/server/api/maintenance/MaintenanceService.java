@@ -13,6 +13,7 @@ import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
+import io.kvorum.node.datadir.DowngradeRecord;
 import io.kvorum.node.proto.etcd.AlarmMember;
 import io.kvorum.node.proto.etcd.AlarmRequest;
 import io.kvorum.node.proto.etcd.AlarmResponse;
@@ -127,7 +128,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   private DowngradeJob.Decision decision(DowngradeRequest request) {
     try (ReadView view = backend.retainView()) {
-      return DowngradeJob.decide(request, raft.cluster().version(), DowngradeJob.target(view));
+      return DowngradeJob.decide(request, raft.cluster().version(), DowngradeRecord.target(view));
     }
   }
 
@@ -151,7 +152,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   private DowngradeInfo downgradeInfo() {
     try (ReadView view = backend.retainView()) {
-      return DowngradeJob.target(view)
+      return DowngradeRecord.target(view)
           .map(target ->
               DowngradeInfo.newBuilder().setEnabled(true).setTargetVersion(target).build())
           .orElse(DowngradeInfo.getDefaultInstance());

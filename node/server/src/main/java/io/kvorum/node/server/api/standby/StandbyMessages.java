@@ -1,6 +1,5 @@
 package io.kvorum.node.server.api.standby;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.node.core.kv.auth.OperatorRoles;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.AuthCommand;
@@ -12,12 +11,12 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.Standby;
 import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.datadir.StandbyRecords;
 import io.kvorum.node.etcdformat.AccountRows;
 import io.kvorum.node.proto.auth.Role;
 import io.kvorum.node.proto.auth.User;
 import io.kvorum.node.proto.standby.CopiedAccounts;
 import io.kvorum.node.proto.standby.CopiedPart;
-import io.kvorum.node.proto.standby.SourceStatus;
 import io.kvorum.node.proto.standby.StandbyRecord;
 import io.kvorum.node.proto.standby.StandbyRecord.Phase;
 import io.kvorum.node.proto.standby.StandbyState;
@@ -36,34 +35,6 @@ public final class StandbyMessages {
   private static final int MAX_TENANTS = 1_000;
 
   private StandbyMessages() {}
-
-  /// A new standby of the cluster with this ID; 0 accepts any.
-  public static Standby following(long sourceId) {
-    return following(sourceId, 0);
-  }
-
-  private static Standby following(long sourceId, long sourceRevision) {
-    var record = StandbyRecord.newBuilder();
-    record.getSourceBuilder().setClusterId(sourceId).setRevision(sourceRevision);
-    return new Standby(0, Standby.Mode.CLOSED, Bytes.wrap(record.build().toByteArray()));
-  }
-
-  /// What a store that is recovered from this one begins with. A standby keeps only its source.
-  public static Standby recovered(ReadView view) {
-    SourceStatus source = record(view.standby()).getSource();
-    return view.standby().closed()
-        ? following(source.getClusterId(), source.getRevision())
-        : view.standby();
-  }
-
-  /// The record as it is stored.
-  public static StandbyRecord record(Standby standby) {
-    try {
-      return StandbyRecord.parseFrom(standby.note().array());
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("the member has written this record itself", e);
-    }
-  }
 
   /// Whether this store must not become a fenced source, because its own source still takes writes
   /// or renews leases. `migrate fence` is the way back to that source, so DRAINING takes it.
@@ -85,7 +56,7 @@ public final class StandbyMessages {
             .setHasAlarm(!view.alarms().isEmpty())
             .setAuthEnabled(view.accounts().enabled())
             .setAuthRevision(view.accounts().revision())
-            .setRecord(record(standby));
+            .setRecord(StandbyRecords.record(standby));
     if (standby.mode() == Standby.Mode.OPEN) {
       state.getRecordBuilder().setPhase(Phase.OPEN);
     }

@@ -3,6 +3,7 @@ package io.kvorum.node.server.cluster.bootstrap;
 import io.kvorum.node.config.ExitCode;
 import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.config.Url;
+import io.kvorum.node.datadir.InitialCluster;
 import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.server.cluster.peer.ClusterProbe.Answer;
 import java.net.URI;

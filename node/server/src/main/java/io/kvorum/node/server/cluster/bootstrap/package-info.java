@@ -1,5 +1,4 @@
-/// Start-up: the data directory, the member's identity, and whether it forms, joins or resumes a
-/// cluster.
+/// Start-up: whether the member forms, joins or resumes a cluster.
 @NullMarked
 package io.kvorum.node.server.cluster.bootstrap;
 

@@ -3,9 +3,9 @@ package io.kvorum.node.server.cluster.peer;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.MemberRecord;
+import io.kvorum.node.datadir.NamedMember;
 import io.kvorum.node.proto.peer.ClusterDescription;
 import io.kvorum.node.proto.peer.MemberDescription;
-import io.kvorum.node.server.config.MemberConfig.NamedMember;
 import java.util.TreeMap;
 import java.util.TreeSet;
 

@@ -1,6 +1,6 @@
 package io.kvorum.node.server.cluster.peer;
 
-import io.kvorum.node.server.config.MemberConfig.NamedMember;
+import io.kvorum.node.datadir.NamedMember;
 import java.util.List;
 
 /// A running cluster as one of its members describes it to a member that wants to join.

@@ -7,6 +7,8 @@ import io.kvorum.node.core.kv.apply.FeatureLevelException;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.Snapshot;
 import io.kvorum.node.core.replica.SnapshotOffer;
+import io.kvorum.node.datadir.StateDirectory;
+import io.kvorum.node.datadir.StateHolder;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.proto.peer.CloseSnapshotRequest;
 import io.kvorum.node.proto.peer.OpenSnapshotRequest;

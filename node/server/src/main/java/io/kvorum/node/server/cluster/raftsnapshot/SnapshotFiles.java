@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.grpc.StatusRuntimeException;
+import io.kvorum.node.datadir.StateDirectory;
 import io.kvorum.node.proto.peer.FileChunk;
 import io.kvorum.node.proto.peer.ReadFileRequest;
 import io.kvorum.node.proto.peer.SnapshotFile;

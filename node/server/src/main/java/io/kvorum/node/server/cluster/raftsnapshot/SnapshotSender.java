@@ -6,6 +6,8 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.datadir.StateDirectory;
+import io.kvorum.node.datadir.StateHolder;
 import io.kvorum.node.proto.peer.CloseSnapshotReply;
 import io.kvorum.node.proto.peer.CloseSnapshotRequest;
 import io.kvorum.node.proto.peer.FileChunk;

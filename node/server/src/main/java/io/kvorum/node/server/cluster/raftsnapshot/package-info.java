@@ -1,4 +1,4 @@
-/// The state's directory on disk, and the transfer of snapshots between members.
+/// The transfer of snapshots between members.
 @NullMarked
 package io.kvorum.node.server.cluster.raftsnapshot;
 

@@ -5,8 +5,8 @@ import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.log.Log;
 import io.kvorum.node.core.replica.LogRetention;
-import io.kvorum.node.server.cluster.raftsnapshot.StateHolder;
-import io.kvorum.node.server.config.MemberConfig;
+import io.kvorum.node.datadir.DataDirectory;
+import io.kvorum.node.datadir.StateHolder;
 import io.kvorum.node.storage.disk.DiskReserve;
 import io.kvorum.node.storage.disk.DiskSpace;
 import io.kvorum.node.storage.rocksdb.RocksStore;
@@ -52,7 +52,7 @@ public final class MemberDisk {
   }
 
   public MemberDisk(
-      MemberConfig.Directories directories, StateHolder stateHolder, DiskReserve reserve) {
+      DataDirectory.Directories directories, StateHolder stateHolder, DiskReserve reserve) {
     state = directories.state();
     log = directories.log();
     this.stateHolder = stateHolder;

@@ -44,8 +44,7 @@ final class MemberTextFuzzTest extends FuzzTarget {
   @Override
   protected List<FuzzedParser> parsers() throws Exception {
     Path file = temporaryFile();
-    Method cluster =
-        method("node.server.cluster.bootstrap.InitialCluster", "parse", String.class, String.class);
+    Method cluster = method("node.datadir.InitialCluster", "parse", String.class, String.class);
     Method srv = method("node.net.dns.SrvTarget", "parse", String.class);
     Method resolver = method("node.net.dns.SearchList", "parse", List.class);
     Method timeout = method("node.server.http.gateway.GrpcTimeout", "of", String.class);

@@ -17,6 +17,7 @@ import io.kvorum.node.core.kv.model.Standby;
 import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.datadir.StandbyRecords;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -36,7 +37,7 @@ final class CopiedTenantsTest {
   /// Lease 1 is in the snapshot. Lease 2 is listed later, and lease 3 comes with its key.
   private void open() {
     var _ = store.apply(new Command.LeaseGrant(1, 60));
-    store = store.copy(StandbyMessages.following(0), 1);
+    store = store.copy(StandbyRecords.following(0), 1);
     var accounts = new ArrayList<AuthCommand>();
     for (String name : USERS) {
       accounts.add(new AuthCommand.UserAdd(name, "", true));
@@ -130,7 +131,7 @@ final class CopiedTenantsTest {
         store.apply(
             new Identity("b", store.view.accounts().revision()), new Command.LeaseGrant(4, 60));
     assertThat(usersOf(4)).containsExactly("b");
-    store = store.copy(StandbyMessages.following(0), 1);
+    store = store.copy(StandbyRecords.following(0), 1);
     append(new KeyValue(Bytes.utf8("b/lock"), 3, 3, 1, 4, Bytes.EMPTY));
     assertThat(usersOf(4)).containsExactly("b");
     append(KeyValue.deleted(Bytes.utf8("b/lock"), 4));
@@ -161,7 +162,7 @@ final class CopiedTenantsTest {
             new AuthCommand.RoleAdd("kvorum:user:a/app"),
             new AuthCommand.RoleAdd(mark),
             new AuthCommand.GrantPermission(mark, suspended));
-    store = store.copy(StandbyMessages.following(0), 1);
+    store = store.copy(StandbyRecords.following(0), 1);
 
     update(
         new StandbyCommand.SetAccounts(true, 9, new StandbyCommand.Part(0, List.of(), accounts)));

@@ -10,6 +10,7 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.Standby;
 import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.lease.Lessor;
+import io.kvorum.node.datadir.StandbyRecords;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import io.kvorum.node.proto.standby.CutOverRequest;
 import io.kvorum.node.proto.standby.StandbyRecord;
@@ -41,7 +42,7 @@ final class MigrationWorld {
   private static final long MAX_PAUSE = 5_000;
   private static final long FREEZE = 25_000;
   private static final long TIME_LIMIT = 200_000;
-  private static final Standby NEW = StandbyMessages.following(1);
+  private static final Standby NEW = StandbyRecords.following(1);
 
   /// What goes wrong.
   enum Scenario {
@@ -213,7 +214,7 @@ final class MigrationWorld {
     runFor(2_000);
     target =
         source.copy(
-            scenario == Scenario.SAME_CLUSTER_ID ? StandbyMessages.following(0) : NEW,
+            scenario == Scenario.SAME_CLUSTER_ID ? StandbyRecords.following(0) : NEW,
             1 << random.nextInt(14));
     downUntil.put(Side.TARGET, now + random.nextInt(2_000));
     backup = random.nextBoolean() ? backup : source.copy(Standby.NONE, 1 << 20);

@@ -2,6 +2,7 @@ package io.kvorum.node.server.cluster.bootstrap;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.datadir.InitialCluster;
 import io.kvorum.node.server.cluster.bootstrap.ClusterInquiry.Findings;
 import io.kvorum.node.server.cluster.bootstrap.ClusterInquiry.Purpose;
 import io.kvorum.node.server.cluster.bootstrap.ClusterInquiry.Timeouts;

@@ -1,8 +1,7 @@
-package io.kvorum.node.server.cluster.bootstrap;
+package io.kvorum.node.datadir;
 
 import io.kvorum.node.config.ExitCode;
 import io.kvorum.node.config.StartFailure;
-import io.kvorum.node.server.config.MemberConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -12,11 +11,11 @@ import java.util.Optional;
 /// A member's [DataDirectory] as a reader sees it, who writes nothing there.
 public final class ReadOnlyDirectory {
   private final Path member;
-  private final MemberConfig.Directories directories;
+  private final DataDirectory.Directories directories;
   private final DataDirectory.Identity identity;
 
   private ReadOnlyDirectory(
-      Path member, MemberConfig.Directories directories, StoredIdentity stored) {
+      Path member, DataDirectory.Directories directories, StoredIdentity stored) {
     this.member = member;
     this.directories = directories;
     identity = new DataDirectory.Identity(stored.clusterId(), stored.memberId());
@@ -26,7 +25,7 @@ public final class ReadOnlyDirectory {
   /// or damaged.
   public static Optional<ReadOnlyDirectory> find(Path dataDirectory, Path logDirectory) {
     Path member = dataDirectory.resolve("member");
-    MemberConfig.Directories directories = DataDirectory.directories(member, logDirectory);
+    DataDirectory.Directories directories = DataDirectory.directories(member, logDirectory);
     DataDirectory.rejectForeign(dataDirectory, logDirectory);
     try {
       // Unlike `Files.exists`, this tells a missing permission from a missing file.
@@ -47,7 +46,7 @@ public final class ReadOnlyDirectory {
         .map(stored -> new ReadOnlyDirectory(member, directories, stored));
   }
 
-  private static void requireNoData(Path member, MemberConfig.Directories directories) {
+  private static void requireNoData(Path member, DataDirectory.Directories directories) {
     if (Files.exists(member.resolve(DataDirectory.RESTORING))) {
       throw DataDirectory.unfinishedRestore(member);
     }
@@ -56,7 +55,7 @@ public final class ReadOnlyDirectory {
     }
   }
 
-  public MemberConfig.Directories directories() {
+  public DataDirectory.Directories directories() {
     return directories;
   }
 

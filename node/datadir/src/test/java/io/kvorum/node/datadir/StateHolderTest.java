@@ -1,4 +1,4 @@
-package io.kvorum.node.server.cluster.raftsnapshot;
+package io.kvorum.node.datadir;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

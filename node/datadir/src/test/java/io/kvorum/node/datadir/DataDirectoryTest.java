@@ -1,4 +1,4 @@
-package io.kvorum.node.server.cluster.bootstrap;
+package io.kvorum.node.datadir;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,4 +1,4 @@
-package io.kvorum.node.server.cluster.bootstrap;
+package io.kvorum.node.datadir;
 
 import io.kvorum.node.config.Url;
 import java.net.InetAddress;
@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
 
 /// Checks whether two lists of URLs refer to the same listeners, first by text and then by resolved
 /// address. Failed lookups are retried for a while, because DNS often comes up after the member.
-final class UrlComparison {
+public final class UrlComparison {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Duration PAUSE = Duration.ofSeconds(1);
 
   /// Turns a host name into addresses.
   @FunctionalInterface
-  interface Resolver {
+  public interface Resolver {
     List<InetAddress> resolve(String host) throws UnknownHostException;
   }
 
@@ -29,18 +29,18 @@ final class UrlComparison {
   private final Duration timeout;
   private String lastError = "none";
 
-  UrlComparison(Resolver resolver, Duration timeout) {
+  public UrlComparison(Resolver resolver, Duration timeout) {
     this.resolver = resolver;
     this.timeout = timeout;
   }
 
   /// With the machine's resolver.
-  static UrlComparison ofThisMachine() {
+  public static UrlComparison ofThisMachine() {
     return new UrlComparison(host -> Arrays.asList(InetAddress.getAllByName(host)), TIMEOUT);
   }
 
   /// Whether the URLs are equivalent, in any order.
-  boolean same(List<String> left, List<String> right) {
+  public boolean same(List<String> left, List<String> right) {
     if (left.stream().sorted().toList().equals(right.stream().sorted().toList())) {
       return true;
     }
@@ -53,7 +53,7 @@ final class UrlComparison {
   }
 
   /// Why the last name did not resolve.
-  String lastError() {
+  public String lastError() {
     return lastError;
   }
 

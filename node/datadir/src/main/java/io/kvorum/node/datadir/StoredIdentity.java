@@ -1,4 +1,4 @@
-package io.kvorum.node.server.cluster.bootstrap;
+package io.kvorum.node.datadir;
 
 import io.kvorum.node.config.ExitCode;
 import io.kvorum.node.config.StartFailure;
@@ -12,9 +12,9 @@ import java.util.zip.CRC32C;
 /// has one.
 ///
 /// @param stage how far the first start has progressed
-record StoredIdentity(long clusterId, long memberId, Stage stage) {
+public record StoredIdentity(long clusterId, long memberId, Stage stage) {
 
-  enum Stage {
+  public enum Stage {
     /// The log may still be missing, and no peer has heard from this member.
     FORMING,
     /// The log exists, and peers may have heard from this member.

@@ -1,4 +1,4 @@
-package io.kvorum.node.server.member;
+package io.kvorum.node.datadir;
 
 import io.kvorum.node.config.ExitCode;
 import io.kvorum.node.config.StartFailure;
@@ -8,7 +8,6 @@ import io.kvorum.node.core.log.DiskFailedException;
 import io.kvorum.node.core.log.IncompatibleLogException;
 import io.kvorum.node.core.raft.LostEntriesException;
 import io.kvorum.node.net.limits.OversizedEntries;
-import io.kvorum.node.server.pipeline.MemberEvents.StopReason;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
 import java.io.UncheckedIOException;
 
@@ -16,7 +15,7 @@ import java.io.UncheckedIOException;
 public final class StopReasons {
   private StopReasons() {}
 
-  static StopReason of(Throwable failure) {
+  public static StopReason of(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       switch (cause) {
         case DiskFailedException _, UncheckedIOException _ -> {

@@ -1,4 +1,4 @@
-package io.kvorum.node.server.cluster.raftsnapshot;
+package io.kvorum.node.datadir;
 
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
@@ -6,7 +6,6 @@ import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.MemberRecord;
-import io.kvorum.node.server.config.MemberConfig.NamedMember;
 import io.kvorum.node.storage.rocksdb.RocksStore;
 import java.util.List;
 

@@ -1,9 +1,7 @@
-package io.kvorum.node.server.cluster.bootstrap;
+package io.kvorum.node.datadir;
 
 import io.kvorum.node.core.log.LogIdentity;
 import io.kvorum.node.core.log.ReadOnlyLog;
-import io.kvorum.node.server.cluster.raftsnapshot.StateDirectory;
-import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.storage.log.DiskLog;
 import io.kvorum.node.storage.log.SegmentDirectory;
 import java.io.IOException;
@@ -126,7 +124,7 @@ public final class RestoreTarget implements AutoCloseable {
     AtomicFile.syncDirectory(dir);
   }
 
-  public MemberConfig.Directories directories() {
+  public DataDirectory.Directories directories() {
     return directory.directories();
   }
 

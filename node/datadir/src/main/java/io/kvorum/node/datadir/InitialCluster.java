@@ -1,9 +1,8 @@
-package io.kvorum.node.server.cluster.bootstrap;
+package io.kvorum.node.datadir;
 
 import static io.kvorum.node.config.StartFailure.configuration;
 
 import io.kvorum.node.config.Url;
-import io.kvorum.node.server.config.MemberConfig.NamedMember;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -12,10 +11,10 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /// The members in `--initial-cluster`, sorted by name, and the token that their ids derive from.
-record InitialCluster(Map<String, List<Url>> members, String token) {
+public record InitialCluster(Map<String, List<Url>> members, String token) {
 
   /// Parses `name=url,name=url`. A repeated name has several URLs.
-  static InitialCluster parse(String text, String token) {
+  public static InitialCluster parse(String text, String token) {
     var members = new TreeMap<String, List<Url>>();
     for (String pair : text.split(",", -1)) {
       if (!pair.isBlank()) {
@@ -36,7 +35,7 @@ record InitialCluster(Map<String, List<Url>> members, String token) {
   }
 
   /// Fails unless this member is listed and all URLs are distinct.
-  void requireValid(String name) {
+  public void requireValid(String name) {
     if (!members.containsKey(name)) {
       throw configuration(
           "couldn't find local name \""
@@ -50,7 +49,7 @@ record InitialCluster(Map<String, List<Url>> members, String token) {
   }
 
   /// Fails unless the URLs this member advertises are the ones listed for it.
-  void requireAdvertised(String name, List<Url> advertised, UrlComparison comparison) {
+  public void requireAdvertised(String name, List<Url> advertised, UrlComparison comparison) {
     List<Url> listed = urls(name);
     if (comparison.same(texts(listed), texts(advertised))) {
       return;
@@ -70,20 +69,20 @@ record InitialCluster(Map<String, List<Url>> members, String token) {
             + this);
   }
 
-  List<Url> urls(String name) {
+  public List<Url> urls(String name) {
     return members.getOrDefault(name, List.of());
   }
 
-  long memberId(String name) {
+  public long memberId(String name) {
     return MemberIds.member(urls(name), token);
   }
 
-  long clusterId() {
+  public long clusterId() {
     return MemberIds.cluster(members.keySet().stream().map(this::memberId).toList());
   }
 
   /// The initial members in the order of their ids.
-  List<NamedMember> initialMembers() {
+  public List<NamedMember> initialMembers() {
     return members.entrySet().stream()
         .map(member -> named(member.getKey(), member.getValue()))
         .sorted(Comparator.comparing(NamedMember::memberId, Long::compareUnsigned))

@@ -1,4 +1,4 @@
-package io.kvorum.node.server.cluster.bootstrap;
+package io.kvorum.node.datadir;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;

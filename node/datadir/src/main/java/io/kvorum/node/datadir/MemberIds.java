@@ -1,4 +1,4 @@
-package io.kvorum.node.server.cluster.bootstrap;
+package io.kvorum.node.datadir;
 
 import io.kvorum.node.config.Url;
 import java.nio.ByteBuffer;
@@ -9,13 +9,13 @@ import java.util.List;
 
 /// Computes the ids of a new cluster. Every member derives the same ids from the same flags, so no
 /// coordination is needed.
-final class MemberIds {
+public final class MemberIds {
 
   private MemberIds() {}
 
   /// The id of an initial member: the first 8 bytes of a hash of its sorted peer URLs and the
   /// token.
-  static long member(List<Url> peerUrls, String token) {
+  public static long member(List<Url> peerUrls, String token) {
     MessageDigest sha1 = sha1();
     peerUrls.stream()
         .map(Url::text)
@@ -34,7 +34,7 @@ final class MemberIds {
     return head(sha1);
   }
 
-  static String text(long id) {
+  public static String text(long id) {
     return Long.toHexString(id);
   }
 

@@ -1,4 +1,4 @@
-package io.kvorum.node.server.cluster.raftsnapshot;
+package io.kvorum.node.datadir;
 
 import io.kvorum.node.core.kv.apply.ApplyBounds;
 import io.kvorum.node.core.kv.apply.KvStateMachine;

@@ -1,7 +1,6 @@
-package io.kvorum.node.server.cluster.bootstrap;
+package io.kvorum.node.datadir;
 
 import io.kvorum.node.config.Url;
-import io.kvorum.node.server.config.MemberConfig.NamedMember;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Arrays;

@@ -1,8 +1,7 @@
-package io.kvorum.node.server.cluster.bootstrap;
+package io.kvorum.node.datadir;
 
 import io.kvorum.node.config.ExitCode;
 import io.kvorum.node.config.StartFailure;
-import io.kvorum.node.server.config.MemberConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,10 +45,10 @@ public final class DataDirectory implements AutoCloseable {
       PosixFilePermissions.fromString("rwx------");
 
   private final Path member;
-  private final MemberConfig.Directories directories;
+  private final Directories directories;
   private final List<DirectoryLock> locks = new ArrayList<>();
 
-  private DataDirectory(Path member, MemberConfig.Directories directories) {
+  private DataDirectory(Path member, Directories directories) {
     this.member = member;
     this.directories = directories;
   }
@@ -91,12 +90,12 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  static MemberConfig.Directories directories(Path member, Path logDirectory) {
-    return new MemberConfig.Directories(
+  static Directories directories(Path member, Path logDirectory) {
+    return new Directories(
         logDirectory, member.resolve("state"), member.resolve("received"));
   }
 
-  public MemberConfig.Directories directories() {
+  public Directories directories() {
     return directories;
   }
 
@@ -104,6 +103,13 @@ public final class DataDirectory implements AutoCloseable {
   public Optional<Identity> identity() {
     return stored().map(id -> new Identity(id.clusterId(), id.memberId()));
   }
+
+  /// The three subdirectories of the data directory. They exist and are locked by this process.
+  ///
+  /// @param log the log's segment files
+  /// @param state the state machine's store
+  /// @param received the files of an incoming snapshot
+  public record Directories(Path log, Path state, Path received) {}
 
   /// A cluster id and a member id.
   public record Identity(long clusterId, long memberId) {}
@@ -152,7 +158,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  Optional<StoredIdentity> stored() {
+  public Optional<StoredIdentity> stored() {
     return stored(member.resolve("IDENTITY"));
   }
 
@@ -166,7 +172,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  void write(StoredIdentity identity) {
+  public void write(StoredIdentity identity) {
     try {
       AtomicFile.write(member.resolve("IDENTITY"), identity.encode());
     } catch (IOException e) {
@@ -175,15 +181,15 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /// Whether the log directory contains anything besides its lock.
-  boolean hasLog() {
+  public boolean hasLog() {
     return hasFiles(directories.log());
   }
 
-  boolean hasState() {
+  public boolean hasState() {
     return hasFiles(directories.state());
   }
 
-  Path path() {
+  public Path path() {
     return member;
   }
 

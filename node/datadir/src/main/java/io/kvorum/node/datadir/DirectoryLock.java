@@ -1,4 +1,4 @@
-package io.kvorum.node.server.cluster.bootstrap;
+package io.kvorum.node.datadir;
 
 import io.kvorum.node.config.StartFailure;
 import java.io.IOException;
