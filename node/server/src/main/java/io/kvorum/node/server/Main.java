@@ -3,11 +3,11 @@ package io.kvorum.node.server;
 import io.kvorum.node.config.ExitCode;
 import io.kvorum.node.config.ProxyConfigReader;
 import io.kvorum.node.datadir.StopReasons;
+import io.kvorum.node.datadir.offline.OfflineCommands;
 import io.kvorum.node.net.process.Signals;
 import io.kvorum.node.proxy.ProxyLauncher;
 import io.kvorum.node.server.cluster.peer.GrpcClusterProbe;
 import io.kvorum.node.server.member.RunningMember;
-import io.kvorum.node.server.offline.OfflineCommands;
 import io.kvorum.node.transport.logging.Logs;
 import io.kvorum.node.transport.process.ProcessExit;
 import java.security.Security;
@@ -59,6 +59,9 @@ public final class Main {
   private static ExitCode run(List<String> arguments) {
     if (ProxyConfigReader.handles(arguments)) {
       return ProxyLauncher.run(arguments);
+    }
+    if (SuspendedMember.handles(arguments)) {
+      return SuspendedMember.run(arguments, System.out);
     }
     return OfflineCommands.handles(arguments)
         ? OfflineCommands.run(arguments, System.out, System.err)

@@ -139,7 +139,7 @@ final class ArchiveRestore {
   private static Optional<ObjectNode> alreadyRestored(ArchiveRun run) {
     String nothing = run.work().newPath("nothing.db").toString();
     try {
-      return Optional.of(new MemberProgram(run).call(PASSED_ON, "restore-snapshot", nothing));
+      return Optional.of(new OfflineWork(run).call(PASSED_ON, "restore-snapshot", nothing));
     } catch (ArchiveException e) {
       if (e.reason() != Reason.NO_BACKUP) {
         throw e;
@@ -151,7 +151,7 @@ final class ArchiveRestore {
   private static ObjectNode restoreFile(ArchiveRun run, Path file, RestoreSource source) {
     run.progress("restoring");
     try {
-      return new MemberProgram(run)
+      return new OfflineWork(run)
           .call(PASSED_ON, "restore-snapshot", file.toString(), source.migrationFlag());
     } catch (ArchiveException e) {
       throw e.reason() == Reason.DAMAGED
@@ -174,7 +174,7 @@ final class ArchiveRestore {
   /// etcdutl rejects a directory that exists, such as that of an interrupted run.
   private static void prepareForEtcd(ArchiveRun run) throws IOException {
     String data = run.flags().values().text("data-dir");
-    new MemberProgram(run).save(Path.of(data), Path.of(data + ".db"));
+    new OfflineWork(run).save(Path.of(data), Path.of(data + ".db"));
     Path target = Path.of(run.flags().values().text("for-etcd"));
     if (Files.exists(target)) {
       Files.move(target, Path.of(target + "." + System.currentTimeMillis()));

@@ -100,7 +100,7 @@ public final class BackupCommands {
                 "the store is cluster %s, not %s; use --offline to check another cluster's backups"
                     .formatted(found, clusterId));
           }
-          return archiver.verify(request, new MemberProgram(run));
+          return archiver.verify(request, new OfflineWork(run));
         });
   }
 
@@ -191,7 +191,7 @@ public final class BackupCommands {
   }
 
   private static ArchiveReport verifyOffline(ArchiveRun run, Catalog catalog) {
-    var replay = new ChainReplay(catalog, new MemberProgram(run), run.work(), run::progress);
+    var replay = new ChainReplay(catalog, new OfflineWork(run), run.work(), run::progress);
     ChainReplay.Replayed replayed = replay.restoreNewestAndCheckAll();
     BackupName last = replayed.retrieved().route().all().getLast();
     var report = new ArchiveReport();

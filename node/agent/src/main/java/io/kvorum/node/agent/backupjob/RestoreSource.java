@@ -303,7 +303,7 @@ sealed interface RestoreSource extends AutoCloseable {
       ObjectNode saved =
           isOfEtcd()
               ? copyOfEtcd(file, expected)
-              : new MemberProgram(run).saveSnapshot(directory, file);
+              : new OfflineWork(run).saveSnapshot(directory, file);
       String clusterId = JsonTrees.text(saved, "clusterID");
       if (!expected.isEmpty() && !expected.equals(clusterId)) {
         throw ArchiveFlags.invalid(
@@ -337,7 +337,7 @@ sealed interface RestoreSource extends AutoCloseable {
 
     @Override
     public void describe(long revision, ArchiveReport report) {
-      put(report, new MemberProgram(run).inspect(directory));
+      put(report, new OfflineWork(run).inspect(directory));
     }
 
     private boolean isOfEtcd() {

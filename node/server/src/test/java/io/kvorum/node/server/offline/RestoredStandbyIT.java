@@ -16,6 +16,8 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.datadir.offline.MemberHistory;
+import io.kvorum.node.datadir.offline.OfflineRun;
 import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.etcd.AlarmRequest;
 import io.kvorum.node.proto.etcd.AlarmType;

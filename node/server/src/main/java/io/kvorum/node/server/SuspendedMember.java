@@ -1,16 +1,15 @@
-package io.kvorum.node.server.offline;
+package io.kvorum.node.server;
 
 import io.kvorum.node.config.ExitCode;
 import io.kvorum.node.net.process.Signals;
 import java.io.PrintStream;
+import java.util.List;
 import java.util.concurrent.Semaphore;
 
 /// `kvorum node suspend`: keeps a container alive without its member. The image has no shell and no
 /// `sleep` that could do it.
 final class SuspendedMember {
-  static final String NAME = "suspend";
-
-  static final String HELP =
+  private static final String HELP =
       """
       Usage:
 
@@ -29,7 +28,15 @@ final class SuspendedMember {
 
   private SuspendedMember() {}
 
-  static ExitCode run(PrintStream out) {
+  static boolean handles(List<String> words) {
+    return !words.isEmpty() && words.getFirst().equals("suspend");
+  }
+
+  static ExitCode run(List<String> words, PrintStream out) {
+    if (words.stream().anyMatch(word -> word.matches("--?h(elp)?"))) {
+      out.print(HELP);
+      return ExitCode.GRACEFUL;
+    }
     var stop = new Semaphore(0);
     Signals.listen(_ -> stop.release());
     out.print(GREETING);

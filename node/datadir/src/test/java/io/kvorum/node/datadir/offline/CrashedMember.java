@@ -1,4 +1,4 @@
-package io.kvorum.node.server.offline;
+package io.kvorum.node.datadir.offline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,4 +1,4 @@
-package io.kvorum.node.server.offline;
+package io.kvorum.node.datadir.offline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -22,11 +22,11 @@ import io.kvorum.node.core.kv.store.StandbyRows;
 import io.kvorum.node.datadir.DataDirectory;
 import io.kvorum.node.datadir.StateDirectory;
 import io.kvorum.node.datadir.StateHolder;
+import io.kvorum.node.datadir.offline.CrashedMember.Moment;
 import io.kvorum.node.etcdformat.BackupContents;
 import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.bolt.BoltFile;
 import io.kvorum.node.proto.standby.StandbyRecord;
-import io.kvorum.node.server.offline.CrashedMember.Moment;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
 import io.kvorum.testkit.Seeds;
 import java.io.IOException;
@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// `restore-snapshot` can be repeated, compacts as a member does, and never removes a member.
-final class RestoreCommandTest {
+final class RestoreTest {
   /// What a restore creates in `member/`, the last first.
   private static final List<String> CREATED =
       List.of(

@@ -1,4 +1,4 @@
-package io.kvorum.node.server.offline;
+package io.kvorum.node.datadir.offline;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.core.kv.apply.Compaction;
@@ -21,13 +21,13 @@ import io.kvorum.node.datadir.RestoreTarget;
 import io.kvorum.node.datadir.RestoredMember;
 import io.kvorum.node.datadir.StandbyRecords;
 import io.kvorum.node.datadir.StateHolder;
+import io.kvorum.node.datadir.offline.OfflineFailure.Reason;
 import io.kvorum.node.etcdformat.BackupContents;
 import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.DamagedBackupException;
 import io.kvorum.node.etcdformat.bolt.BoltFile;
 import io.kvorum.node.etcdformat.bolt.DamagedBoltException;
 import io.kvorum.node.net.json.JsonTrees;
-import io.kvorum.node.server.offline.OfflineFailure.Reason;
 import io.kvorum.node.standby.Phases;
 import io.kvorum.node.storage.log.DiskLog;
 import io.kvorum.node.storage.log.SegmentDirectory;
@@ -45,13 +45,13 @@ import java.util.List;
 /// refer to the old members. A [Migration] is kept.
 ///
 /// [RestoreTarget] keeps a member from starting on an interrupted restore.
-final class Restore {
+public final class Restore {
   private static final int COMPACTION_STEP_CHANGES = 10_000;
 
   private final Options options;
   private final Migration migration;
   private final RestoredMember member;
-  private final ProgressLines progress;
+  private final OfflineProgress progress;
 
   /// The restore's flags.
   ///
@@ -59,7 +59,7 @@ final class Restore {
   ///   saw; all earlier revisions are then compacted, which cancels old watches
   /// @param bumpFrom the revision that they are added to, if the backup's is lower
   /// @param compact the revision to compact at, or 0
-  record Options(
+  public record Options(
       Path backup,
       Path dataDirectory,
       Path logDirectory,
@@ -71,8 +71,8 @@ final class Restore {
 
   /// What a backup lacks of a live migration. Without it, both sides would take writes, or a lock
   /// would get a second holder.
-  record Migration(boolean fenced, Standby standby, List<Lease> pinned) {
-    static final Migration NONE = new Migration(false, Standby.NONE, List.of());
+  public record Migration(boolean fenced, Standby standby, List<Lease> pinned) {
+    public static final Migration NONE = new Migration(false, Standby.NONE, List.of());
 
     static Migration of(ReadView view, boolean fenced) {
       return new Migration(
@@ -97,7 +97,7 @@ final class Restore {
     }
   }
 
-  Restore(Options options, Migration migration, RestoredMember member, ProgressLines progress) {
+  public Restore(Options options, Migration migration, RestoredMember member, OfflineProgress progress) {
     this.options = options;
     this.migration = migration;
     this.member = member;
@@ -105,7 +105,7 @@ final class Restore {
   }
 
   /// Returns the result once the directory is durable.
-  ObjectNode run() {
+  public ObjectNode run() {
     try (BackupFile file = open()) {
       if (!options.skipHashCheck()) {
         progress.begin("checking the backup's hash");
@@ -242,7 +242,7 @@ final class Restore {
   }
 
   /// Reports the bytes that are read as progress.
-  private record CountedFile(BackupFile file, ProgressLines progress) implements BoltFile.Source {
+  private record CountedFile(BackupFile file, OfflineProgress progress) implements BoltFile.Source {
     @Override
     public long sizeBytes() {
       return file.sizeBytes();

@@ -17,7 +17,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /// Runs the member's offline commands for a verification or a restore.
-record MemberProgram(ArchiveRun run) implements Replayer {
+record OfflineWork(ArchiveRun run) implements Replayer {
 
   @Override
   public void restore(Path backup, Path dataDirectory, long compactRevision) {

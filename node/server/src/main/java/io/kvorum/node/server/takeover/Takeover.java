@@ -1,4 +1,4 @@
-package io.kvorum.node.server.offline;
+package io.kvorum.node.server.takeover;
 
 import io.kvorum.node.config.ExitCode;
 import io.kvorum.node.config.StartFailure;
@@ -6,6 +6,10 @@ import io.kvorum.node.datadir.AtomicFile;
 import io.kvorum.node.datadir.RestoredMember;
 import io.kvorum.node.datadir.StateDirectory;
 import io.kvorum.node.datadir.StopReasons;
+import io.kvorum.node.datadir.offline.OfflineFailure;
+import io.kvorum.node.datadir.offline.OfflineProgress;
+import io.kvorum.node.datadir.offline.OperatorAccounts;
+import io.kvorum.node.datadir.offline.Restore;
 import io.kvorum.node.storage.log.DiskLog;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -96,7 +100,7 @@ public final class Takeover {
             0,
             OperatorAccounts.UNCHANGED);
     try (var progress =
-        new ProgressLines(
+        new OfflineProgress(
             new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8))) {
       var _ = new Restore(options, Restore.Migration.NONE, restored, progress).run();
     } catch (OfflineFailure failure) {

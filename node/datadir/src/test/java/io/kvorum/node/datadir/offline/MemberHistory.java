@@ -1,4 +1,4 @@
-package io.kvorum.node.server.offline;
+package io.kvorum.node.datadir.offline;
 
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.RandomCommands;
@@ -20,18 +20,18 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /// The log of a member from index 2 on, and the state that it must lead to.
-final class MemberHistory {
+public final class MemberHistory {
   static final long TERM = 2;
 
   final MemoryStore store = new MemoryStore();
   private final KvStateMachine kv = KvStateMachine.open(store);
   private final List<Entry> entries = new ArrayList<>();
 
-  MemberHistory() {
+  public MemberHistory() {
     kv.apply(List.of(new Committed.RecordsEntry(1, 1, List.of()))).view().close();
   }
 
-  Entry add(Command command) {
+  public Entry add(Command command) {
     Entry entry = entry(lastIndex() + 1, command);
     entries.add(entry);
     apply(kv, List.of(entry));
@@ -88,10 +88,10 @@ final class MemberHistory {
     }
   }
 
-  Path save(Path file) {
+  public Path save(Path file) {
     var nowhere = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
     try (ReadView view = view();
-        var progress = new ProgressLines(nowhere)) {
+        var progress = new OfflineProgress(nowhere)) {
       var _ = SavedBackup.write(view, file, progress);
     }
     return file;

@@ -1,4 +1,4 @@
-package io.kvorum.node.server.offline;
+package io.kvorum.node.datadir.offline;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.config.ExitCode;
@@ -14,10 +14,10 @@ import java.util.Optional;
 public final class OfflineCommands {
   private static final List<OfflineCommand> ALL =
       List.of(
-          RestoreCommand.RESTORE,
-          InspectCommands.INSPECT,
-          InspectCommands.SAVE,
-          DefragCommand.DEFRAG);
+          RestoreRequest.RESTORE,
+          Inspection.INSPECT,
+          Inspection.SAVE,
+          OfflineDefrag.DEFRAG);
 
   private static final String STANDARD_OUTPUT = "-";
 
@@ -25,20 +25,17 @@ public final class OfflineCommands {
 
   /// Whether the first word names an offline command.
   public static boolean handles(List<String> words) {
-    return !words.isEmpty()
-        && (words.getFirst().equals(SuspendedMember.NAME) || find(words.getFirst()).isPresent());
+    return !words.isEmpty() && find(words.getFirst()).isPresent();
   }
 
   /// Runs a command line that this class [#handles].
   public static ExitCode run(List<String> words, PrintStream out, PrintStream errors) {
     Optional<OfflineCommand> command = find(words.getFirst());
     if (words.stream().anyMatch(word -> word.matches("--?h(elp)?"))) {
-      out.print(command.map(OfflineCommand::help).orElse(SuspendedMember.HELP));
+      out.print(command.map(OfflineCommand::help).orElseThrow());
       return ExitCode.GRACEFUL;
     }
-    return command.isPresent()
-        ? run(command.get(), words.subList(1, words.size()), out, errors)
-        : SuspendedMember.run(out);
+    return run(command.orElseThrow(), words.subList(1, words.size()), out, errors);
   }
 
   private static Optional<OfflineCommand> find(String name) {
@@ -50,7 +47,7 @@ public final class OfflineCommands {
     var arguments = new OfflineArguments(command, words);
     String resultFile = arguments.text(OfflineCommand.RESULT_FILE);
     ObjectNode result;
-    try (var progress = new ProgressLines(errors)) {
+    try (var progress = new OfflineProgress(errors)) {
       arguments.requireValid();
       OfflineCommand.Report report = command.action().run(arguments, progress);
       out.print(report.output());

@@ -1,4 +1,4 @@
-package io.kvorum.node.server.offline;
+package io.kvorum.node.server.takeover;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,6 +11,9 @@ import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.datadir.DataDirectory;
 import io.kvorum.node.datadir.RestoredMember;
+import io.kvorum.node.datadir.offline.OfflineProgress;
+import io.kvorum.node.datadir.offline.OperatorAccounts;
+import io.kvorum.node.datadir.offline.Restore;
 import io.kvorum.node.etcdformat.BackupContents;
 import io.kvorum.node.etcdformat.DamagedBackupException;
 import io.kvorum.node.etcdformat.bolt.BoltBucket;
@@ -54,10 +57,10 @@ final class EtcdFilesFuzzTest extends FuzzTarget {
   private final Method checksum =
       method("node.etcdformat.bolt.BoltFormat", "metaChecksum", byte[].class, int.class);
   private final Method fill =
-      method("node.server.offline.Restore", "fill", BackupContents.class, KvStore.class);
+      method("node.datadir.offline.Restore", "fill", BackupContents.class, KvStore.class);
   private final Path wal = temporaryFile();
-  private final ProgressLines progress =
-      new ProgressLines(new PrintStream(OutputStream.nullOutputStream()));
+  private final OfflineProgress progress =
+      new OfflineProgress(new PrintStream(OutputStream.nullOutputStream()));
   private final Restore restore =
       new Restore(
           new Restore.Options(wal, wal, wal, true, 0, 0, 0, OperatorAccounts.UNCHANGED),

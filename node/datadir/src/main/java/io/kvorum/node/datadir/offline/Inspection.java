@@ -1,4 +1,4 @@
-package io.kvorum.node.server.offline;
+package io.kvorum.node.datadir.offline;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.core.kv.model.Alarm;
@@ -8,10 +8,10 @@ import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.MemberRecord;
 import io.kvorum.node.datadir.ReadOnlyDirectory;
 import io.kvorum.node.datadir.StateHolder;
+import io.kvorum.node.datadir.offline.OfflineCommand.Option;
+import io.kvorum.node.datadir.offline.OfflineCommand.Report;
+import io.kvorum.node.datadir.offline.OfflineFailure.Reason;
 import io.kvorum.node.net.json.JsonTrees;
-import io.kvorum.node.server.offline.OfflineCommand.Option;
-import io.kvorum.node.server.offline.OfflineCommand.Report;
-import io.kvorum.node.server.offline.OfflineFailure.Reason;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Locale;
 
 /// `kvorum node inspect` and `save-snapshot`. Both read a [ReplayedMember].
-final class InspectCommands {
+final class Inspection {
   /// How often `inspect` reads a running member, whose files may vanish meanwhile.
   private static final int MAX_ATTEMPTS = 10;
 
@@ -46,7 +46,7 @@ final class InspectCommands {
           for damage. It changes nothing there. The member may be running, stopped or crashed.
           """,
           OPTIONS,
-          InspectCommands::inspect);
+          Inspection::inspect);
 
   static final OfflineCommand SAVE =
       new OfflineCommand(
@@ -58,15 +58,15 @@ final class InspectCommands {
           that were never committed.
           """,
           OPTIONS,
-          InspectCommands::save);
+          Inspection::save);
 
   private final OfflineArguments arguments;
-  private final ProgressLines progress;
+  private final OfflineProgress progress;
   private final Path data;
   private final ReadOnlyDirectory directory;
   private final Path work;
 
-  private InspectCommands(OfflineArguments arguments, ProgressLines progress) {
+  private Inspection(OfflineArguments arguments, OfflineProgress progress) {
     this.arguments = arguments;
     this.progress = progress;
     data =
@@ -78,13 +78,13 @@ final class InspectCommands {
     work = outside(arguments.path(WORK_DIR).orElse(Path.of(System.getProperty("java.io.tmpdir"))));
   }
 
-  private static Report inspect(OfflineArguments arguments, ProgressLines progress) {
-    ObjectNode result = new InspectCommands(arguments, progress).inspect();
+  private static Report inspect(OfflineArguments arguments, OfflineProgress progress) {
+    ObjectNode result = new Inspection(arguments, progress).inspect();
     return new Report(result, table(result), "");
   }
 
-  private static Report save(OfflineArguments arguments, ProgressLines progress) {
-    ObjectNode result = new InspectCommands(arguments, progress).save();
+  private static Report save(OfflineArguments arguments, OfflineProgress progress) {
+    ObjectNode result = new Inspection(arguments, progress).save();
     return new Report(result, table(result), "saved the backup at " + arguments.file() + "\n");
   }
 

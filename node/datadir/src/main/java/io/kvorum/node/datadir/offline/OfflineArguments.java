@@ -1,6 +1,6 @@
-package io.kvorum.node.server.offline;
+package io.kvorum.node.datadir.offline;
 
-import io.kvorum.node.server.offline.OfflineCommand.Option;
+import io.kvorum.node.datadir.offline.OfflineCommand.Option;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;

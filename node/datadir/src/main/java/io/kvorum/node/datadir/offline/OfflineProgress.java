@@ -1,4 +1,4 @@
-package io.kvorum.node.server.offline;
+package io.kvorum.node.datadir.offline;
 
 import java.io.PrintStream;
 import java.util.concurrent.Semaphore;
@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Prints at intervals what a long command is doing. A short one prints nothing.
-final class ProgressLines implements AutoCloseable {
+public final class OfflineProgress implements AutoCloseable {
   private static final long INTERVAL_SECONDS = 10;
 
   private final Semaphore closed = new Semaphore(0);
@@ -18,7 +18,7 @@ final class ProgressLines implements AutoCloseable {
     }
   }
 
-  ProgressLines(PrintStream errors) {
+  public OfflineProgress(PrintStream errors) {
     Thread.ofPlatform().name("progress").daemon().start(() -> print(errors));
   }
 

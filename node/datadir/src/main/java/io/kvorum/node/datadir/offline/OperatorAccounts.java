@@ -1,4 +1,4 @@
-package io.kvorum.node.server.offline;
+package io.kvorum.node.datadir.offline;
 
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import io.kvorum.node.core.kv.auth.Accounts;
@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
 /// @param declared the users that it manages now, even if the backup is from before their adoption
 /// @param passwordFile the operator's. With it, authentication is enabled, and root has that
 ///   password until the operator sets the declared one.
-record OperatorAccounts(boolean dropsManaged, List<String> declared, @Nullable Path passwordFile) {
-  static final OperatorAccounts UNCHANGED = new OperatorAccounts(false, List.of(), null);
+public record OperatorAccounts(
+    boolean dropsManaged, List<String> declared, @Nullable Path passwordFile) {
+  public static final OperatorAccounts UNCHANGED = new OperatorAccounts(false, List.of(), null);
 
   private static final String OPERATOR = "kvorum-operator";
   private static final String ROOT_ROLE = OperatorRoles.USER + Accounts.ROOT;

@@ -1,4 +1,4 @@
-package io.kvorum.node.server.offline;
+package io.kvorum.node.datadir.offline;
 
 import io.kvorum.node.config.Version;
 import io.kvorum.node.core.kv.read.ReadView;
@@ -25,7 +25,7 @@ import java.util.Set;
 record SavedBackup(long sizeBytes, String sha256) {
 
   /// Writes the file, which appears only when it is whole and durable. Only its owner can read it.
-  static SavedBackup write(ReadView view, Path file, ProgressLines progress) {
+  static SavedBackup write(ReadView view, Path file, OfflineProgress progress) {
     progress.begin("measuring the backup");
     BoltImage image = BackupImage.of(view, Version.ETCD_CLUSTER);
     progress.begin("writing the backup", image.sizeBytes());
@@ -46,7 +46,7 @@ record SavedBackup(long sizeBytes, String sha256) {
     }
   }
 
-  private static SavedBackup write(BoltImage image, Path part, ProgressLines progress)
+  private static SavedBackup write(BoltImage image, Path part, OfflineProgress progress)
       throws IOException {
     MessageDigest ofFile = BackupFile.sha256();
     FileChannel channel =

@@ -1,4 +1,4 @@
-package io.kvorum.node.server.offline;
+package io.kvorum.node.datadir.offline;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
@@ -25,7 +25,7 @@ record OfflineCommand(
   /// The work of a command. It throws if it fails.
   @FunctionalInterface
   interface Action {
-    Report run(OfflineArguments arguments, ProgressLines progress);
+    Report run(OfflineArguments arguments, OfflineProgress progress);
   }
 
   static final Option DATA_DIR = new Option("data-dir", "", "The member's data directory.");

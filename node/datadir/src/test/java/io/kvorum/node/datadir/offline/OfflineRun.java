@@ -1,4 +1,4 @@
-package io.kvorum.node.server.offline;
+package io.kvorum.node.datadir.offline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -22,8 +22,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /// One offline command that has run in this process.
-record OfflineRun(ExitCode exitCode, ObjectNode result) {
-  static OfflineRun of(Object... words) {
+public record OfflineRun(ExitCode exitCode, ObjectNode result) {
+  public static OfflineRun of(Object... words) {
     var line = new ArrayList<>(Arrays.stream(words).map(String::valueOf).toList());
     line.add("--result-file=-");
     var output = new ByteArrayOutputStream();
@@ -38,16 +38,16 @@ record OfflineRun(ExitCode exitCode, ObjectNode result) {
     return new OfflineRun(code, JsonTrees.parseObject(results.getLast()));
   }
 
-  ObjectNode success() {
+  public ObjectNode success() {
     assertThat(exitCode).as(result.toString()).isEqualTo(ExitCode.GRACEFUL);
     return result;
   }
 
-  long number(String field) {
+  public long number(String field) {
     return JsonTrees.number(success(), field);
   }
 
-  void assertFailed(String reason, String message) {
+  public void assertFailed(String reason, String message) {
     assertThat(exitCode).as(result.toString()).isEqualTo(ExitCode.FATAL);
     JsonNode error = JsonTrees.object(result, "error");
     assertThat(JsonTrees.text(error, "message")).contains(message);
@@ -55,7 +55,7 @@ record OfflineRun(ExitCode exitCode, ObjectNode result) {
   }
 
   /// Every name in a tree with its content's hash and the time of its inode's last change.
-  static Map<Path, String> fingerprint(Path tree) throws IOException {
+  public static Map<Path, String> fingerprint(Path tree) throws IOException {
     var found = new TreeMap<Path, String>();
     try (Stream<Path> paths = Files.walk(tree)) {
       for (Path path : paths.toList()) {

@@ -1,10 +1,10 @@
-package io.kvorum.node.server.offline;
+package io.kvorum.node.datadir.offline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.datadir.DataDirectory;
 import io.kvorum.node.datadir.StateDirectory;
-import io.kvorum.node.server.offline.CrashedMember.Moment;
+import io.kvorum.node.datadir.offline.CrashedMember.Moment;
 import io.kvorum.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// `inspect` and `save-snapshot` find a member's whole log, and leave its directory as it was.
-final class InspectCommandsTest {
+final class InspectionTest {
   @TempDir Path directory;
 
   @ParameterizedTest

@@ -1,4 +1,4 @@
-package io.kvorum.node.server.offline;
+package io.kvorum.node.datadir.offline;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.config.Url;
@@ -7,16 +7,16 @@ import io.kvorum.node.datadir.ReadOnlyDirectory;
 import io.kvorum.node.datadir.RestoreTarget;
 import io.kvorum.node.datadir.RestoredMember;
 import io.kvorum.node.datadir.StandbyRecords;
+import io.kvorum.node.datadir.offline.OfflineCommand.Option;
+import io.kvorum.node.datadir.offline.OfflineCommand.Report;
 import io.kvorum.node.net.json.JsonTrees;
-import io.kvorum.node.server.offline.OfflineCommand.Option;
-import io.kvorum.node.server.offline.OfflineCommand.Report;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
 /// `kvorum node restore-snapshot`, which ctl's restores delegate to. Only this program writes data
 /// directories.
-final class RestoreCommand {
+final class RestoreRequest {
   private static final String DEFAULT_URL = "http://localhost:2380";
 
   private static final Option NAME = new Option("name", "default", "The member's name.");
@@ -86,11 +86,11 @@ final class RestoreCommand {
               COMPACT,
               IF_MISSING,
               OfflineCommand.RESULT_FILE),
-          RestoreCommand::run);
+          RestoreRequest::run);
 
-  private RestoreCommand() {}
+  private RestoreRequest() {}
 
-  private static Report run(OfflineArguments arguments, ProgressLines progress) {
+  private static Report run(OfflineArguments arguments, OfflineProgress progress) {
     Restore.Options options = options(arguments);
     RestoredMember member = member(arguments);
     Path data = options.dataDirectory();
@@ -105,7 +105,7 @@ final class RestoreCommand {
     return report("restored", restore.run(), data);
   }
 
-  private static Restore.Migration migration(OfflineArguments arguments, ProgressLines progress) {
+  private static Restore.Migration migration(OfflineArguments arguments, OfflineProgress progress) {
     boolean fences = arguments.isOn(FENCE);
     Path original = arguments.path(COPY_OF).orElse(null);
     if (original == null) {
@@ -113,7 +113,7 @@ final class RestoreCommand {
     }
     ReadOnlyDirectory directory =
         ReadOnlyDirectory.find(original, original.resolve("member/log"))
-            .orElseThrow(() -> InspectCommands.empty(original));
+            .orElseThrow(() -> Inspection.empty(original));
     return ReplayedMember.read(
         new ReplayedMember.Source(
             directory, false, arguments.file().toAbsolutePath().resolveSibling("")),

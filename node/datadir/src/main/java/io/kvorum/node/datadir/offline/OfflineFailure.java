@@ -1,4 +1,4 @@
-package io.kvorum.node.server.offline;
+package io.kvorum.node.datadir.offline;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
@@ -9,7 +9,7 @@ import io.kvorum.node.net.json.JsonTrees;
 import java.nio.charset.StandardCharsets;
 
 /// Why an offline command has failed, in the form that `--result-file` reports.
-final class OfflineFailure extends RuntimeException {
+public final class OfflineFailure extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   /// Kubernetes keeps 4,096 bytes of a termination message.
@@ -92,7 +92,7 @@ final class OfflineFailure extends RuntimeException {
         true);
   }
 
-  String text() {
+  public String text() {
     return text;
   }
 

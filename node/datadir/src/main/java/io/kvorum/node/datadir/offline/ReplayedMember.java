@@ -1,4 +1,4 @@
-package io.kvorum.node.server.offline;
+package io.kvorum.node.datadir.offline;
 
 import io.kvorum.node.core.kv.apply.ApplyBounds;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
@@ -11,7 +11,7 @@ import io.kvorum.node.core.replica.EntryApplier;
 import io.kvorum.node.datadir.ReadOnlyDirectory;
 import io.kvorum.node.datadir.StateDirectory;
 import io.kvorum.node.datadir.StateHolder;
-import io.kvorum.node.server.offline.OfflineFailure.Reason;
+import io.kvorum.node.datadir.offline.OfflineFailure.Reason;
 import io.kvorum.node.storage.log.DiskLog;
 import io.kvorum.node.storage.log.SegmentDirectory;
 import io.kvorum.node.storage.rocksdb.RocksStore;
@@ -43,7 +43,7 @@ record ReplayedMember(ReadView view, HardState hardState, long appliedIndex) {
   record Source(ReadOnlyDirectory directory, boolean running, Path workDirectory) {}
 
   /// Replays the member and passes it to `reader`. The view is closed afterwards.
-  static <T> T read(Source source, ProgressLines progress, Function<ReplayedMember, T> reader) {
+  static <T> T read(Source source, OfflineProgress progress, Function<ReplayedMember, T> reader) {
     Path states = source.directory().directories().state();
     Path state =
         new StateDirectory(states).findNewest().orElseThrow(() -> missing("state", states));
@@ -75,7 +75,7 @@ record ReplayedMember(ReadView view, HardState hardState, long appliedIndex) {
   }
 
   private static ReplayedMember replay(
-      Source source, RocksStore store, @Nullable LogPosition installed, ProgressLines progress) {
+      Source source, RocksStore store, @Nullable LogPosition installed, OfflineProgress progress) {
     KvStateMachine kv = KvStateMachine.open(store, ApplyBounds.within(HEAP_BYTES));
     var applied = new LogPosition(kv.appliedTerm(), kv.appliedIndex());
     EntryApplier applier;
