@@ -1,6 +1,8 @@
 package io.kvorum.node.cli.terminal;
 
 import io.kvorum.node.client.compat.ExitStatus;
+import io.kvorum.node.net.process.Halt;
+import io.kvorum.node.net.process.Signals;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -41,6 +43,18 @@ public final class ShutdownSignals {
     listener = null;
   }
 
+  /// Keeps every exit away from the JVM's own, for the reason in [Halt]. Call it before RocksDB is
+  /// used. The listener and the exit codes stay the same.
+  public static void skipExitHandlers() {
+    Halt.skipExitHandlers();
+    Signals.listen(signal -> cleanUpAndHalt(Signals.exitCode(signal)));
+  }
+
+  private static void cleanUpAndHalt(int code) {
+    interrupted();
+    Halt.now(code);
+  }
+
   private static void interrupted() {
     Runnable registered = listener();
     if (registered == null) {
@@ -49,7 +63,7 @@ public final class ShutdownSignals {
     registered.run();
     try {
       ExitStatus code = ended.get(timeout().toMillis(), TimeUnit.MILLISECONDS);
-      Runtime.getRuntime().halt(code.number());
+      Halt.now(code.number());
     } catch (InterruptedException | ExecutionException | TimeoutException tooLong) {
       return;
     }
@@ -71,6 +85,10 @@ public final class ShutdownSignals {
   /// Exits. If a signal has already started the shutdown, that shutdown uses this code.
   public static void exit(ExitStatus code) {
     ended.complete(code);
-    System.exit(code.number());
+    if (Halt.skipsExitHandlers()) {
+      cleanUpAndHalt(code.number());
+    } else {
+      System.exit(code.number());
+    }
   }
 }

@@ -1,5 +1,6 @@
 package io.kvorum.node.net.background;
 
+import io.kvorum.node.net.process.Halt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
@@ -57,7 +58,7 @@ public final class BackgroundFailures {
         log.accept(failure);
       } finally {
         if (!(failure instanceof StackOverflowError)) {
-          Runtime.getRuntime().halt(1);
+          Halt.now(1);
         }
       }
     });

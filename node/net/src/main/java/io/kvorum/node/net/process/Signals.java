@@ -24,6 +24,11 @@ public final class Signals {
     handle("HUP", SIGHUP, listener);
   }
 
+  /// The exit code of a process that this signal ends.
+  public static int exitCode(int signal) {
+    return 128 + signal;
+  }
+
   private static void handle(String name, int number, IntConsumer listener) {
     try {
       Class<?> signal = Class.forName("sun.misc.Signal");

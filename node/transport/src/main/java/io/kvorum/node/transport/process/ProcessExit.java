@@ -2,11 +2,9 @@ package io.kvorum.node.transport.process;
 
 import io.kvorum.node.config.ExitCode;
 import io.kvorum.node.config.StartFailure;
+import io.kvorum.node.net.process.Halt;
 import io.kvorum.node.net.process.Signals;
 import io.kvorum.node.transport.logging.Logs;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -19,10 +17,7 @@ import org.slf4j.spi.LoggingEventBuilder;
 
 /// Exits the process without depending on any other thread.
 ///
-/// The JVM's exit, `halt` included, runs the exit handlers of native libraries. RocksDB's handler
-/// waits for its threads, and one of them may be waiting to enter the JVM. That deadlock would keep
-/// the ports and the data directory locked. So this class calls `_exit` directly. Everything that
-/// must be durable is already on disk.
+/// It calls `_exit` directly; [Halt] says why. Everything that must be durable is already on disk.
 public final class ProcessExit {
 
   private static final Logger LOG = LoggerFactory.getLogger("node");
@@ -36,9 +31,6 @@ public final class ProcessExit {
   /// Set for a JVM that writes an AOT cache during its normal exit. `_exit` is still looked up, so
   /// that the cache includes the lookup.
   private static final String JVM_ENDS = "kvorum.jvm-ends";
-
-  /// A process that a signal ends exits with this plus the signal's number.
-  private static final int SIGNAL_BASE = 128;
 
   /// Kubernetes shows the last 2,048 bytes of a failed container's log. The whole line must fit.
   private static final int MAX_REASON_LENGTH = 1_200;
@@ -65,7 +57,7 @@ public final class ProcessExit {
 
   /// Ends the process at once, with the exit code of a signal.
   public static void bySignal(int signal) {
-    now(SIGNAL_BASE + signal);
+    now(Signals.exitCode(signal));
   }
 
   /// Logs the signal as the reason to stop, with etcd's message.
@@ -78,7 +70,7 @@ public final class ProcessExit {
   /// Bounds the graceful stop that a first signal asks for. A second signal stops at once.
   public static void onStopSignal(boolean first, int signal) {
     if (!first) {
-      now(SIGNAL_BASE + signal, "received a second signal; stopping immediately");
+      now(Signals.exitCode(signal), "received a second signal; stopping immediately");
     }
     atLatest(ExitCode.FATAL);
   }
@@ -109,14 +101,9 @@ public final class ProcessExit {
     exit(code);
   }
 
-  @SuppressWarnings("restricted") // The launcher lets this program call native code.
   private static void exit(int code) {
     try {
-      Linker linker = Linker.nativeLinker();
-      MethodHandle exit =
-          linker.downcallHandle(
-              linker.defaultLookup().findOrThrow("_exit"),
-              FunctionDescriptor.ofVoid(ValueLayout.JAVA_INT));
+      MethodHandle exit = Halt.exitFunction();
       if (!Boolean.getBoolean(JVM_ENDS)) {
         exit.invokeExact(code);
       }
