@@ -20,19 +20,25 @@ node_flags=(
   -Dio.netty.leakDetection.level=disabled -Dio.netty.jfr.enabled=false
   # Load the native TLS library from lib/ instead of unpacking it at each start.
   -Dcom.amazon.corretto.crypto.provider.useExternalLib=true)
+# A short command never reaches C2. Restores need it, and so do SHA-256 and TLS in backups.
+ctl_flags=(-XX:+UseSerialGC -XX:Tier0InvokeNotifyFreqLog=10 -Dio.netty.jfr.enabled=false
+  -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0)
 # Unless the user configures the heap, it starts small and may grow to a third of the machine's or container's memory,
-# and to less of a very small one.
+# and a member's to less of a very small one. RocksDB's caches are sized by it, also in ctl's offline commands.
 # Requests and the buffers for followers and watchers die young, so the old generation hardly grows. If it grows by heap-growth
 # MB, the member triggers a collection; the collector itself would wait until the heap is at its maximum.
 # The cache needs compressed pointers, which a percentage would turn off on a very large machine.
-[[ ${KVORUM_JAVA_OPTS:-} =~ -Xm|HeapSize|NewSize|RAMPercentage|GC ]] \
-  || node_flags+=(-Xms64m -XX:NewSize=40m -XX:MaxNewSize=40m -XX:SurvivorRatio=6 -XX:TargetSurvivorRatio=90
-    -XX:MinRAMPercentage=30 -XX:MaxRAMPercentage=33.4 -XX:+UseCompressedOops -Dkvorum.heap-growth=64 -XX:MaxHeapFreeRatio=50 -XX:-ShrinkHeapInSteps)
+if [[ ! ${KVORUM_JAVA_OPTS:-} =~ -Xm|HeapSize|NewSize|RAMPercentage|GC ]]; then
+  heap_flags=(-Xms64m -XX:NewSize=40m -XX:MaxNewSize=40m -XX:SurvivorRatio=6 -XX:TargetSurvivorRatio=90
+    -XX:MaxRAMPercentage=33.4 -XX:+UseCompressedOops -XX:MaxHeapFreeRatio=50 -XX:-ShrinkHeapInSteps)
+  node_flags+=("${heap_flags[@]}" -XX:MinRAMPercentage=30 -Dkvorum.heap-growth=64)
+  ctl_flags+=("${heap_flags[@]}")
+fi
 # glibc keeps the memory that RocksDB has freed until it is trimmed.
-[[ $OSTYPE != linux-gnu* ]] || node_flags+=(-XX:TrimNativeHeapInterval=1000)
-# A short command never reaches C2. Backups need it for SHA-256 and TLS.
-ctl_flags=(-XX:+UseSerialGC -XX:Tier0InvokeNotifyFreqLog=10 -Dio.netty.jfr.enabled=false
-  -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0)
+if [[ $OSTYPE == linux-gnu* ]]; then
+  node_flags+=(-XX:TrimNativeHeapInterval=1000)
+  ctl_flags+=(-XX:TrimNativeHeapInterval=1000)
+fi
 # The operator and localkube must leave the CPU to the members, so they compile late and collect rarely.
 # The operator's heap starts small and may grow to half of the container's limit.
 operator_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=10 -Xmn32m -Xms96m

@@ -39,6 +39,14 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
+      <artifactId>node-config</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>node-datadir</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
       <artifactId>node-cli</artifactId>
     </dependency>
     <dependency>

@@ -35,6 +35,10 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
+      <artifactId>node-datadir</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
       <artifactId>node-cli</artifactId>
     </dependency>
     <dependency>

@@ -14,9 +14,11 @@ for client in kubectl:kubectl-kvorum ctl:kvorum-ctl; do
   mkdir -p "$1/lib/$name"
   IFS=: read -ra jars <<<"$(<"$built/$program.classpath")"
   cp "${jars[@]/#/"$built/"}" "$1/lib/$name"
-  # Arguments with a path of this machine are left out. The start script sets the class path.
+  # This jar has native code for Linux. Without it, ctl rejects the commands that work on data directories.
+  rm -f "$1/lib/$name"/rocksdbjni-*.jar
+  # Arguments with a path of this machine, or for glibc, are left out. The start script sets the class path.
   java_arguments "$built" "$program"
-  printf '%s\n' "${arguments[@]}" | grep -v -e / -e '^-cp$' >"$1/lib/$name/java.args"
+  printf '%s\n' "${arguments[@]}" | grep -v -e / -e '^-cp$' -e TrimNativeHeap >"$1/lib/$name/java.args"
   cp "$root/packaging/release/client" "$1/$name"
   sed 's/$/\r/' "$root/packaging/release/client.cmd" >"$1/$name.cmd"
 done

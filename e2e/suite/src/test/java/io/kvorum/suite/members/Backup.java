@@ -37,7 +37,7 @@ public final class Backup {
         switch (product) {
           case ETCD -> Program.command("etcdutl", "snapshot", "restore");
           case OLD_ETCD -> Program.command("old-etcdctl", "snapshot", "restore");
-          case KVORUM -> product.member().with("restore-snapshot");
+          case KVORUM -> Product.ctl().with("snapshot", "restore");
         };
     return launch
         .with(

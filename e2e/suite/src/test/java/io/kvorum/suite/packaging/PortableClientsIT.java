@@ -66,6 +66,20 @@ final class PortableClientsIT {
         .startsWith(member.replace("etcd Version", "etcdctl version") + "\n");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"inspect", "snapshot restore any.db", "restore /tmp", "etcdutl defrag"})
+  void ctl_rejectsOfflineCommands(String command) {
+    Path data = home.resolve("data");
+    Program.Result result =
+        Program.command(home.resolve(CLIENTS, "kvorum-ctl").toString())
+            .with(command.split(" ", -1))
+            .with("--data-dir=" + data)
+            .run(Duration.ofMinutes(2));
+    assertThat(result.errors()).contains("Error: this portable client cannot read or write");
+    assertThat(result.exitCode()).isOne();
+    assertThat(data).doesNotExist();
+  }
+
   private static String output(Program.Launch launch) {
     Program.Result result = launch.run(Duration.ofMinutes(2));
     assertThat(result.exitCode()).as(result.errors()).isZero();

@@ -44,8 +44,8 @@ final class HelpText {
       kvorum node --config-file <path>
         Run with the configuration in a YAML file; other flags and variables are then ignored.
 
-      kvorum node restore-snapshot | inspect | save-snapshot | hold [--help]
-        Work on a data directory without running a member.
+      kvorum node suspend [--help]
+        Wait for SIGTERM instead of running a member.
 
     Every flag takes one dash or two. Its environment variable is ETCD_ and its name in upper case
     with underscores: ETCD_DATA_DIR for --data-dir. A flag overrides its variable.

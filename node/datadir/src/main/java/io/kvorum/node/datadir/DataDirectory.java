@@ -90,9 +90,13 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
+  /// The log's directory without `--wal-dir`.
+  public static Path defaultLog(Path dataDirectory) {
+    return dataDirectory.resolve("member/log");
+  }
+
   static Directories directories(Path member, Path logDirectory) {
-    return new Directories(
-        logDirectory, member.resolve("state"), member.resolve("received"));
+    return new Directories(logDirectory, member.resolve("state"), member.resolve("received"));
   }
 
   public Directories directories() {

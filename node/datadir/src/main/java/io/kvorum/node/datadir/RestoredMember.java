@@ -10,6 +10,16 @@ import java.util.List;
 /// its ids derive from the usual flags.
 public record RestoredMember(DataDirectory.Identity identity, List<NamedMember> initialMembers) {
 
+  public static final String DEFAULT_NAME = "default";
+  public static final String DEFAULT_URL = "http://localhost:2380";
+  public static final String DEFAULT_TOKEN = "etcd-cluster";
+
+  /// The only member of a cluster with default flags.
+  public static RestoredMember byDefault() {
+    return of(
+        DEFAULT_NAME, DEFAULT_NAME + "=" + DEFAULT_URL, DEFAULT_TOKEN, Url.parseList(DEFAULT_URL));
+  }
+
   /// The member of that name in the initial cluster.
   ///
   /// @param advertised the peer URLs of this member, which must be those in the initial cluster

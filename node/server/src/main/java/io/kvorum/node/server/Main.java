@@ -3,7 +3,6 @@ package io.kvorum.node.server;
 import io.kvorum.node.config.ExitCode;
 import io.kvorum.node.config.ProxyConfigReader;
 import io.kvorum.node.datadir.StopReasons;
-import io.kvorum.node.datadir.offline.OfflineCommands;
 import io.kvorum.node.net.process.Signals;
 import io.kvorum.node.proxy.ProxyLauncher;
 import io.kvorum.node.server.cluster.peer.GrpcClusterProbe;
@@ -63,9 +62,7 @@ public final class Main {
     if (SuspendedMember.handles(arguments)) {
       return SuspendedMember.run(arguments, System.out);
     }
-    return OfflineCommands.handles(arguments)
-        ? OfflineCommands.run(arguments, System.out, System.err)
-        : new NodeLauncher(RunningMember.START, new GrpcClusterProbe())
-            .run(arguments, System.getenv());
+    return new NodeLauncher(RunningMember.START, new GrpcClusterProbe())
+        .run(arguments, System.getenv());
   }
 }

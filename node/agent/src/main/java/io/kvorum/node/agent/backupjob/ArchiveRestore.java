@@ -1,43 +1,23 @@
 package io.kvorum.node.agent.backupjob;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.node.agent.offline.OfflineFlags;
 import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.backup.ArchiveException.Reason;
 import io.kvorum.node.backup.destination.DestinationException;
-import io.kvorum.node.cli.command.OfflineProcess;
 import io.kvorum.node.cli.command.SecondClusterFlags;
 import io.kvorum.node.cli.command.Subcommand;
 import io.kvorum.node.cli.flags.FlagSpec;
+import io.kvorum.node.datadir.offline.RestoreRequest;
+import io.kvorum.node.datadir.offline.RestoreResult;
 import io.kvorum.node.net.json.JsonTrees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
-import java.util.stream.Stream;
 
-/// `restore`: gets one file from a [RestoreSource], and has the member's program restore it.
+/// `restore`: gets one file from a [RestoreSource], and restores it.
 final class ArchiveRestore {
-
-  private static final List<FlagSpec> PASSED_ON =
-      Stream.of(
-              OfflineProcess.RESTORE_FLAGS,
-              List.of(
-                  FlagSpec.number(
-                      "bump-from",
-                      "with --bump-revision: count from this revision if it is higher"),
-                  FlagSpec.text(
-                      "operator-password-file", "", "give root and the operator this password"),
-                  FlagSpec.toggle(
-                      "drop-managed-users", "drop the users that the operator has made"),
-                  FlagSpec.text("declared-users", "", "count these users as the operator's"),
-                  FlagSpec.toggle("fence", "reject writes, as the source of a cut-over does"),
-                  FlagSpec.toggle(
-                      "if-missing",
-                      "succeed if this member is restored already; redo an unfinished restore")))
-          .flatMap(List::stream)
-          .toList();
 
   static final Subcommand RESTORE =
       Subcommand.of(
@@ -71,7 +51,8 @@ final class ArchiveRestore {
               ArchiveFlags.WITNESSED_AT,
               ArchiveFlags.WORK_DIR)
           .withFlags(SecondClusterFlags.accessFlags("source-", "the source"))
-          .withFlags(PASSED_ON)
+          .withFlags(OfflineFlags.RESTORE)
+          .withFlags(OfflineFlags.MANAGED_RESTORE)
           .withFlags(ArchiveFlags.COMMON)
           .withDetails(
               """
@@ -91,21 +72,25 @@ final class ArchiveRestore {
   private static ArchiveReport restore(ArchiveRun run) throws IOException {
     var report = new ArchiveReport();
     try (RestoreSource source = RestoreSource.of(run)) {
-      ObjectNode restored = alreadyRestored(run).orElse(null);
+      // The work directory, the flags and the data directory are checked before a long download.
+      var _ = run.work();
+      var offline = new OfflineWork(run);
+      RestoreRequest request = offline.call(_ -> new OfflineFlags(run.flags().values()).restore());
+      RestoreResult restored = offline.call(_ -> request.checkTarget()).orElse(null);
       if (restored == null) {
         if (run.flags().values().isSet("save-first")) {
           BackupCommands.saveFirst(run, run.flags().values().text("save-first").equals("delta"));
         }
         long beganNanos = System.nanoTime();
-        restored = restoreFile(run, source.fetch(report), source);
+        restored = restoreFile(run, request, source.fetch(report), source);
         long millis = Duration.ofNanos(System.nanoTime() - beganNanos).toMillis();
         report.put("restoreSeconds", millis / 1_000.0);
       } else {
         describeAgain(source, restored, report);
       }
-      long revision = JsonTrees.number(restored, "backupRevision");
+      long revision = restored.backupRevision();
       if (run.flags().values().isSet("for-etcd")) {
-        if (restored.has("fenced")) {
+        if (restored.fenced()) {
           throw ArchiveFlags.invalid(
               "a cut-over has fenced this cluster, and etcd would start without the fence; use its successor");
         }
@@ -114,45 +99,25 @@ final class ArchiveRestore {
       if (report.json().has("ancestor")) {
         // The source does not know by how much the revision was raised.
         report.put(
-            "ancestor",
-            JsonTrees.text(report.json(), "ancestor")
-                + "/"
-                + JsonTrees.number(restored, "revision"));
+            "ancestor", JsonTrees.text(report.json(), "ancestor") + "/" + restored.revision());
       }
+      String clusterId = Long.toHexString(restored.identity().clusterId());
       report.put("revision", revision);
-      report.put("clusterID", JsonTrees.text(restored, "clusterID"));
-      report.put("keys", JsonTrees.number(restored, "keys"));
-      report.put("leases", JsonTrees.number(restored, "leases"));
+      report.put("clusterID", clusterId);
+      report.put("keys", restored.keys());
+      report.put("leases", restored.leases());
       report.say(
           "Restored revision %d with %s keys and %s leases. The new cluster's ID is %s."
-              .formatted(
-                  revision,
-                  JsonTrees.number(restored, "keys"),
-                  JsonTrees.number(restored, "leases"),
-                  JsonTrees.text(restored, "clusterID")));
+              .formatted(revision, restored.keys(), restored.leases(), clusterId));
       return report;
     }
   }
 
-  /// Restores a file that does not exist. That finds a finished restore, wrong flags and a
-  /// directory that is in use, all before a long download.
-  private static Optional<ObjectNode> alreadyRestored(ArchiveRun run) {
-    String nothing = run.work().newPath("nothing.db").toString();
-    try {
-      return Optional.of(new OfflineWork(run).call(PASSED_ON, "restore-snapshot", nothing));
-    } catch (ArchiveException e) {
-      if (e.reason() != Reason.NO_BACKUP) {
-        throw e;
-      }
-      return Optional.empty();
-    }
-  }
-
-  private static ObjectNode restoreFile(ArchiveRun run, Path file, RestoreSource source) {
+  private static RestoreResult restoreFile(
+      ArchiveRun run, RestoreRequest request, Path file, RestoreSource source) {
     run.progress("restoring");
     try {
-      return new OfflineWork(run)
-          .call(PASSED_ON, "restore-snapshot", file.toString(), source.migrationFlag());
+      return new OfflineWork(run).call(progress -> request.run(file, source.origin(), progress));
     } catch (ArchiveException e) {
       throw e.reason() == Reason.DAMAGED
           ? new ArchiveException(Reason.DAMAGED, e.text().replace(file.toString(), source.uri()), e)
@@ -162,10 +127,10 @@ final class ArchiveRestore {
 
   /// The data directory is what counts, so a source that is gone by now is not a failure.
   private static void describeAgain(
-      RestoreSource source, ObjectNode restored, ArchiveReport report) {
+      RestoreSource source, RestoreResult restored, ArchiveReport report) {
     report.say("The data directory holds this restore already.");
     try {
-      source.describe(JsonTrees.number(restored, "backupRevision"), report);
+      source.describe(restored.backupRevision(), report);
     } catch (ArchiveException | DestinationException e) {
       report.warn(List.of("the source cannot be read any more: " + e.getMessage()));
     }

@@ -6,13 +6,12 @@ import io.kvorum.node.backup.ArchiveException.Reason;
 import io.kvorum.node.backup.WorkDirectory;
 import io.kvorum.node.backup.destination.DestinationException;
 import io.kvorum.node.cli.command.Invocation;
-import io.kvorum.node.cli.command.OfflineProcess;
 import io.kvorum.node.cli.command.Subcommand;
-import io.kvorum.node.cli.terminal.Console;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.cli.terminal.ShutdownSignals;
 import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
+import io.kvorum.node.datadir.offline.OfflineProgress;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.net.json.JsonTrees;
 import java.io.IOException;
@@ -22,6 +21,7 @@ import java.time.Duration;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// One run of a command on an archive. It shows progress, owns the work directory, and reports the
@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 final class ArchiveRun implements AutoCloseable {
 
   private static final long PROGRESS_SECONDS = 3;
+
+  /// How long an interrupted run waits for an offline command before it removes the work directory.
+  private static final Duration CANCEL_TIMEOUT = Duration.ofSeconds(3);
 
   private final Invocation invocation;
   private final long beganNanos = System.nanoTime();
@@ -53,8 +56,7 @@ final class ArchiveRun implements AutoCloseable {
       try {
         report = perform(invocation, work);
       } catch (ArchiveException e) {
-        var failed = new OfflineProcess.Ending.Failed(e.reason().text(), e.text(), e.mayPass());
-        writeResult(invocation, failed.result());
+        writeResult(invocation, error(e.reason().text(), e.text(), e.mayPass()));
         throw ClientFailure.error(e.text());
       }
       writeResult(invocation, report.json());
@@ -90,7 +92,7 @@ final class ArchiveRun implements AutoCloseable {
     } catch (OutOfMemoryError e) {
       throw new ArchiveException(
           Reason.INTERNAL,
-          "ctl needs more than %d MiB of heap, a quarter of its memory; raise the memory limit"
+          "ctl needs more than %d MiB of heap, a third of its memory; raise the memory limit"
               .formatted(Runtime.getRuntime().maxMemory() >> 20),
           e);
     }
@@ -98,6 +100,12 @@ final class ArchiveRun implements AutoCloseable {
 
   private static String origin(Exception e) {
     return e.getStackTrace().length == 0 ? "an unknown place" : e.getStackTrace()[0].toString();
+  }
+
+  private static ObjectNode error(String reason, String message, boolean retry) {
+    ObjectNode result = JsonTrees.newObject();
+    result.putObject("error").put("reason", reason).put("message", message).put("retry", retry);
+    return result;
   }
 
   private static void writeResult(Invocation invocation, ObjectNode result) throws ClientFailure {
@@ -129,13 +137,9 @@ final class ArchiveRun implements AutoCloseable {
     progress.set(newStep);
   }
 
-  /// The invocation for the member's program, whose progress counts as this run's.
-  Invocation forChild() {
-    Console own = invocation.console();
-    return new Invocation(
-        invocation.settings(),
-        invocation.line(),
-        new Console(own.input(), own.output(), progress.ofChild(own.errors()), own.environment()));
+  /// See [RunProgress#follow].
+  <T> T follow(Function<OfflineProgress, T> command) {
+    return progress.follow(command);
   }
 
   /// The operator copies the step from these lines to a status.
@@ -149,11 +153,11 @@ final class ArchiveRun implements AutoCloseable {
     }
   }
 
-  /// Exits, because no interrupt reaches a thread that waits for a disk or a child.
+  /// Exits, because no interrupt reaches a thread that waits for a disk.
   private void giveUp(String why) {
     print("Error: " + why);
     try {
-      writeResult(invocation, new OfflineProcess.Ending.Failed("NoProgress", why, true).result());
+      writeResult(invocation, error("NoProgress", why, true));
     } catch (ClientFailure e) {
       print(e.text());
     }
@@ -181,13 +185,15 @@ final class ArchiveRun implements AutoCloseable {
   }
 
   private void abandon() {
-    ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly);
-    close();
+    // First, or the cancelled command would set the exit code.
     ShutdownSignals.endWith(ExitStatus.INTERRUPTED);
+    progress.cancel(CANCEL_TIMEOUT);
+    close();
   }
 
+  /// A signal and the command may both call it. Two removals at once would fail each other.
   @Override
-  public void close() {
+  public synchronized void close() {
     ticker.shutdownNow();
     WorkDirectory directory = work;
     if (directory != null) {

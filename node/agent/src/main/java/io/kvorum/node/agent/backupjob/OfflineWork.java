@@ -1,98 +1,108 @@
 package io.kvorum.node.agent.backupjob;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.node.agent.offline.OfflineCall;
 import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.backup.ArchiveException.Reason;
 import io.kvorum.node.backup.WorkDirectory;
 import io.kvorum.node.backup.save.LiveStore;
 import io.kvorum.node.backup.save.Replayer;
-import io.kvorum.node.cli.command.OfflineProcess;
-import io.kvorum.node.cli.flags.FlagSpec;
-import io.kvorum.node.client.compat.ClientFailure;
-import io.kvorum.node.net.json.JsonTrees;
+import io.kvorum.node.datadir.DataDirectory;
+import io.kvorum.node.datadir.RestoredMember;
+import io.kvorum.node.datadir.offline.Inspection;
+import io.kvorum.node.datadir.offline.MemberSummary;
+import io.kvorum.node.datadir.offline.OfflineFailure;
+import io.kvorum.node.datadir.offline.OfflineProgress;
+import io.kvorum.node.datadir.offline.OperatorAccounts;
+import io.kvorum.node.datadir.offline.Restore;
+import io.kvorum.node.datadir.offline.RestoreRequest;
+import io.kvorum.node.datadir.offline.RestoreRequest.Origin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
-import java.util.List;
+import java.util.function.Function;
 
-/// Runs the member's offline commands for a verification or a restore.
+/// A run's work on data directories, for a verification or a restore.
 record OfflineWork(ArchiveRun run) implements Replayer {
 
   @Override
-  public void restore(Path backup, Path dataDirectory, long compactRevision) {
+  public void restore(Path backup, Path data, long compactRevision) {
+    var options =
+        new Restore.Options(
+            data,
+            DataDirectory.defaultLog(data),
+            false,
+            0,
+            0,
+            Math.max(0, compactRevision),
+            OperatorAccounts.UNCHANGED);
+    var request = new RestoreRequest(options, RestoredMember.byDefault(), false, false);
     try {
-      var _ =
-          call(
-              List.of(),
-              "restore-snapshot",
-              backup.toString(),
-              "--data-dir=" + dataDirectory,
-              "--compact=" + Math.max(0, compactRevision));
+      var _ = call(progress -> request.run(backup, new Origin.Backup(), progress));
     } catch (ArchiveException e) {
       // The backup is compacted further than the store. The hashes will show what that means.
       if (e.reason() != Reason.OUT_OF_RANGE || compactRevision <= 0) {
         throw e;
       }
-      WorkDirectory.remove(dataDirectory);
-      restore(backup, dataDirectory, 0);
+      WorkDirectory.remove(data);
+      restore(backup, data, 0);
     }
   }
 
   @Override
-  public LiveStore.KvHash hash(Path dataDirectory) {
+  public LiveStore.KvHash hash(Path data) {
     run.progress("hashing the restored data");
-    ObjectNode result =
-        call(List.of(), "inspect", "--data-dir=" + dataDirectory, "--hash", workDirectory());
-    return new LiveStore.KvHash(
-        JsonTrees.number(result, "hash"),
-        result.has("compactRevision") ? JsonTrees.number(result, "compactRevision") : -1);
+    MemberSummary.Contents contents = read(data, true, Inspection::inspect).contents();
+    return new LiveStore.KvHash(contents.hash().orElseThrow(), contents.compactRevision());
   }
 
   @Override
-  public void save(Path dataDirectory, Path backup) {
-    var _ = saveSnapshot(dataDirectory, backup);
+  public void save(Path data, Path backup) {
+    var _ = saveSnapshot(data, backup);
   }
 
-  ObjectNode saveSnapshot(Path dataDirectory, Path backup) {
-    run.progress("saving a backup of " + dataDirectory);
-    return call(
-        List.of(),
-        "save-snapshot",
-        backup.toString(),
-        "--data-dir=" + dataDirectory,
-        workDirectory());
+  Inspection.Saved saveSnapshot(Path data, Path backup) {
+    run.progress("saving a backup of " + data);
+    return read(data, false, inspection -> inspection.save(backup));
   }
 
-  ObjectNode inspect(Path dataDirectory) {
-    return call(List.of(), "inspect", "--data-dir=" + dataDirectory, workDirectory());
+  MemberSummary inspect(Path data) {
+    return read(data, false, Inspection::inspect);
   }
 
-  private String workDirectory() {
+  private <T> T read(Path data, boolean hashes, Function<Inspection, T> reader) {
+    var options =
+        new Inspection.Options(data, DataDirectory.defaultLog(data), workDirectory(), hashes);
+    return call(progress -> reader.apply(new Inspection(options, progress)));
+  }
+
+  private Path workDirectory() {
     Path directory = run.work().newPath("member");
     try {
-      return "--work-dir=" + Files.createDirectory(directory);
+      return Files.createDirectory(directory);
     } catch (IOException e) {
       throw ArchiveException.of(directory, e);
     }
   }
 
-  /// Runs a command with those of `flags` that ctl was given, and returns its result.
-  ObjectNode call(List<FlagSpec> flags, String... words) {
+  /// Runs an offline command. Its progress and its failure become the run's.
+  <T> T call(Function<OfflineProgress, T> command) {
     try {
-      return switch (OfflineProcess.run(run.forChild(), flags, words)) {
-        case OfflineProcess.Ending.Done done -> done.result();
-        case OfflineProcess.Ending.Failed failed ->
-            throw new ArchiveException(
-                Arrays.stream(Reason.values())
-                    .filter(reason -> reason.text().equals(failed.reason()))
-                    .findFirst()
-                    .orElse(Reason.INTERNAL),
-                failed.message(),
-                failed.retry());
-      };
-    } catch (ClientFailure | IOException e) {
-      throw new ArchiveException(Reason.INTERNAL, String.valueOf(e.getMessage()), e);
+      return run.follow(progress -> OfflineCall.run(() -> command.apply(progress)));
+    } catch (OfflineFailure e) {
+      throw new ArchiveException(reason(e), e.text(), e.mayPass());
     }
+  }
+
+  private static Reason reason(OfflineFailure failure) {
+    return switch (failure.reason()) {
+      case INVALID_ARGUMENT -> Reason.INVALID_ARGUMENT;
+      case NO_DATA -> Reason.NO_DATA;
+      case NO_BACKUP -> Reason.NO_BACKUP;
+      case DAMAGED -> Reason.DAMAGED;
+      case OUT_OF_RANGE -> Reason.OUT_OF_RANGE;
+      case DATA_DIR_NOT_EMPTY -> Reason.DATA_DIR_NOT_EMPTY;
+      case DISK_FULL -> Reason.DISK_FULL;
+      case INTERNAL -> Reason.INTERNAL;
+    };
   }
 }

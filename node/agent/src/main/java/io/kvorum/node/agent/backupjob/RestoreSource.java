@@ -1,6 +1,5 @@
 package io.kvorum.node.agent.backupjob;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.io.ByteStreams;
 import io.kvorum.node.agent.migration.ImportSource;
 import io.kvorum.node.backup.ArchiveException;
@@ -21,9 +20,11 @@ import io.kvorum.node.backup.restore.Retrieval;
 import io.kvorum.node.backup.save.SurvivorCopy;
 import io.kvorum.node.cli.flags.FlagValues;
 import io.kvorum.node.client.compat.ClientFailure;
+import io.kvorum.node.datadir.offline.Inspection;
+import io.kvorum.node.datadir.offline.MemberSummary;
+import io.kvorum.node.datadir.offline.RestoreRequest.Origin;
 import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.SyncingOutput;
-import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.standby.StoreFailure;
 import java.io.IOException;
 import java.io.InputStream;
@@ -34,6 +35,7 @@ import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 
@@ -54,10 +56,9 @@ sealed interface RestoreSource extends AutoCloseable {
   @Override
   default void close() {}
 
-  /// After [#fetch]: the flag of `restore-snapshot` that gives the store its part in a live
-  /// migration.
-  default String migrationFlag() {
-    return "--standby-of=";
+  /// After [#fetch]: what gives the store its part in a live migration.
+  default Origin origin() {
+    return new Origin.Backup();
   }
 
   /// Tells by the flags and the address what the source is.
@@ -291,6 +292,11 @@ sealed interface RestoreSource extends AutoCloseable {
   record FromDataDirectory(ArchiveRun run, Path directory) implements RestoreSource {
     private static final String ETCD_DATABASE = "member/snap/db";
 
+    /// What is known of the saved member.
+    ///
+    /// @param fingerprint is the same each time that this data is saved
+    private record Survivor(String clusterId, Optional<Instant> time, String fingerprint) {}
+
     @Override
     public String uri() {
       return "file://" + directory;
@@ -300,17 +306,14 @@ sealed interface RestoreSource extends AutoCloseable {
     public Path fetch(ArchiveReport report) {
       String expected = run.flags().clusterId("expect-cluster-id");
       Path file = run.work().newPath("survivor.db");
-      ObjectNode saved =
-          isOfEtcd()
-              ? copyOfEtcd(file, expected)
-              : new OfflineWork(run).saveSnapshot(directory, file);
-      String clusterId = JsonTrees.text(saved, "clusterID");
+      Survivor saved = isOfEtcd() ? copyOfEtcd(file, expected) : save(file);
+      String clusterId = saved.clusterId();
       if (!expected.isEmpty() && !expected.equals(clusterId)) {
         throw ArchiveFlags.invalid(
             "%s belongs to cluster %s, not %s; choose a member of that cluster"
                 .formatted(directory, clusterId, expected));
       }
-      put(report, saved);
+      put(report, clusterId, saved.time());
       String saveTo = run.flags().values().text("save-to");
       if (!saveTo.isEmpty()) {
         run.progress("uploading to " + saveTo);
@@ -325,7 +328,7 @@ sealed interface RestoreSource extends AutoCloseable {
                   listing.open(own, own.ancestors()),
                   run.work(),
                   file,
-                  JsonTrees.text(saved, "sha256"),
+                  saved.fingerprint(),
                   Instant.now(),
                   run::progress);
           report.put("uri", uri);
@@ -337,7 +340,16 @@ sealed interface RestoreSource extends AutoCloseable {
 
     @Override
     public void describe(long revision, ArchiveReport report) {
-      put(report, new OfflineWork(run).inspect(directory));
+      MemberSummary member = new OfflineWork(run).inspect(directory);
+      put(report, Long.toHexString(member.identity().clusterId()), member.contents().time());
+    }
+
+    private Survivor save(Path file) {
+      Inspection.Saved saved = new OfflineWork(run).saveSnapshot(directory, file);
+      return new Survivor(
+          Long.toHexString(saved.member().identity().clusterId()),
+          saved.member().contents().time(),
+          saved.backup().sha256());
     }
 
     private boolean isOfEtcd() {
@@ -345,28 +357,25 @@ sealed interface RestoreSource extends AutoCloseable {
     }
 
     /// etcd's database does not tell its cluster's ID.
-    private ObjectNode copyOfEtcd(Path file, String clusterId) {
+    private Survivor copyOfEtcd(Path file, String clusterId) {
       try {
         BackupFile.addHash(Files.copy(directory.resolve(ETCD_DATABASE), file));
-        ObjectNode saved = JsonTrees.newObject();
-        saved.put("clusterID", clusterId);
-        saved.put(
-            "sha256", String.valueOf(Files.getLastModifiedTime(directory.resolve(ETCD_DATABASE))));
-        return saved;
+        String modified = Files.getLastModifiedTime(directory.resolve(ETCD_DATABASE)).toString();
+        return new Survivor(clusterId, Optional.empty(), modified);
       } catch (IOException e) {
         throw ArchiveException.of(file, e);
       }
     }
 
     @Override
-    public String migrationFlag() {
-      return "--copy-of=" + (isOfEtcd() ? "" : directory);
+    public Origin origin() {
+      return isOfEtcd() ? new Origin.Backup() : new Origin.Copy(directory);
     }
 
-    private void put(ArchiveReport report, ObjectNode member) {
-      report.put("sourceClusterID", JsonTrees.text(member, "clusterID"));
+    private void put(ArchiveReport report, String clusterId, Optional<Instant> time) {
+      report.put("sourceClusterID", clusterId);
       report.put("uri", uri());
-      report.put("time", member.has("time") ? JsonTrees.text(member, "time") : "");
+      report.put("time", time.map(Instant::toString).orElse(""));
     }
   }
 
@@ -414,8 +423,8 @@ sealed interface RestoreSource extends AutoCloseable {
     }
 
     @Override
-    public String migrationFlag() {
-      return "--standby-of=" + Long.toHexString(clusterId);
+    public Origin origin() {
+      return new Origin.Import(clusterId);
     }
   }
 }

@@ -1,30 +1,65 @@
 package io.kvorum.node.agent.backupjob;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.node.cli.terminal.ConsoleOutput;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import io.kvorum.node.backup.ArchiveException;
+import io.kvorum.node.datadir.offline.OfflineFailure;
+import io.kvorum.node.datadir.offline.OfflineProgress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /// A run is given up for standing still, and never for its length.
 final class RunProgressTest {
+  private final RunProgress progress = new RunProgress();
+
   @Test
-  void child_keepsTheRunAlive_whileItsPercentageRises() throws IOException {
-    var progress = new RunProgress();
-    var errors = new ByteArrayOutputStream();
-    ConsoleOutput child = progress.ofChild(new ConsoleOutput(errors));
+  void offlineCommand_keepsTheRunAlive_whileItsPercentageRises() {
     var stalled = new ArrayList<Boolean>();
-    for (String line :
-        List.of("restoring: 1%", "restoring: 2%", "restoring: 3%", "restoring: 3%", "Warning: x")) {
-      child.line(line);
-      child.flush();
-      stalled.add(progress.hasStalled(RunProgress.STALL_LIMIT.multipliedBy(stalled.size())));
-    }
+    String last =
+        progress.follow(offline -> {
+          offline.begin("restoring", 1_000);
+          for (int units : List.of(10, 10, 10, 0, 1)) {
+            offline.advance(units);
+            stalled.add(progress.hasStalled(RunProgress.STALL_LIMIT.multipliedBy(stalled.size())));
+          }
+          return progress.step();
+        });
     assertThat(stalled).containsExactly(false, false, false, true, true);
-    assertThat(errors.toString(StandardCharsets.UTF_8)).isEqualTo("Warning: x\n");
+    assertThat(last).isEqualTo("restoring: 3%");
+  }
+
+  @Test
+  void cancelledCommand_reportsNoDamage() {
+    assertInterrupted(offline -> {
+      progress.cancel(Duration.ZERO);
+      throw new OfflineFailure(OfflineFailure.Reason.DAMAGED, "a file is missing");
+    });
+  }
+
+  @Test
+  void cancelledCommand_hasNoResult_andNoOtherBegins() {
+    var begun = new ArrayList<OfflineProgress>();
+    assertInterrupted(offline -> {
+      progress.cancel(Duration.ZERO);
+      return begun.add(offline);
+    });
+    assertInterrupted(begun::add);
+    assertThat(begun).hasSize(1);
+    assertThatThrownBy(() -> begun.getFirst().advance(1)).isInstanceOf(CancellationException.class);
+  }
+
+  private void assertInterrupted(Function<OfflineProgress, Boolean> command) {
+    assertThatThrownBy(() -> progress.follow(command))
+        .isInstanceOfSatisfying(
+            ArchiveException.class,
+            failure -> {
+              assertThat(failure.reason()).isEqualTo(ArchiveException.Reason.INTERNAL);
+              assertThat(failure.mayPass()).isTrue();
+            });
   }
 }

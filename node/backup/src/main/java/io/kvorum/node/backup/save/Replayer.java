@@ -2,7 +2,7 @@ package io.kvorum.node.backup.save;
 
 import java.nio.file.Path;
 
-/// The member's program, as a verification uses it.
+/// The work on data directories, as a verification uses it.
 public interface Replayer {
 
   /// Restores a backup into a new data directory.

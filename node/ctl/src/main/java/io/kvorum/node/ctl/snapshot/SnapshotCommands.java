@@ -2,7 +2,6 @@ package io.kvorum.node.ctl.snapshot;
 
 import io.kvorum.node.agent.download.SnapshotDownload;
 import io.kvorum.node.cli.command.Invocation;
-import io.kvorum.node.cli.command.OfflineProcess;
 import io.kvorum.node.cli.command.Subcommand;
 import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.cli.format.Printout;
@@ -20,7 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/// `snapshot save`, `status`, `restore`, and `hashkv`. The files are in etcd's format.
+/// `snapshot save`, `status` and `hashkv`. The files are in etcd's format.
 public final class SnapshotCommands {
 
   public static final Subcommand STATUS =
@@ -38,15 +37,6 @@ public final class SnapshotCommands {
           .withDetails(
               "It equals `endpoint hashkv --rev` at the same revision and compact revision.");
 
-  public static final Subcommand RESTORE =
-      Subcommand.of(
-              "snapshot restore FILE",
-              "create a new member's data directory from a snapshot",
-              SnapshotCommands::restore)
-          .withFlags(OfflineProcess.RESTORE_FLAGS)
-          .withDetails(
-              "Restores keys, history and leases. Restore the same file for every member.");
-
   public static final List<Subcommand> ALL =
       List.of(
           Subcommand.of(
@@ -56,8 +46,9 @@ public final class SnapshotCommands {
               .withDetails("There is no time limit unless --command-timeout is set."),
           STATUS,
           HASH,
-          RESTORE,
-          InspectCommand.INSPECT);
+          DataDirectoryCommands.RESTORE,
+          DataDirectoryCommands.INSPECT,
+          DataDirectoryCommands.SAVE);
 
   private SnapshotCommands() {}
 
@@ -138,12 +129,5 @@ public final class SnapshotCommands {
     BackupContents.Summary summary = new BackupContents(file).summary();
     return new Printout.DatabaseStatus(
         summary.hash(), summary.revision(), summary.keys(), summary.sizeBytes(), summary.version());
-  }
-
-  private static void restore(Invocation invocation) throws ClientFailure, IOException {
-    invocation.requireArguments(1, "snapshot restore requires exactly one argument");
-    OfflineProcess.run(
-            invocation, OfflineProcess.RESTORE_FLAGS, "restore-snapshot", invocation.argument(0))
-        .orFail();
   }
 }

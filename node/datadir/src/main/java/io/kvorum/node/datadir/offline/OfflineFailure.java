@@ -8,7 +8,7 @@ import io.kvorum.node.datadir.StopReasons;
 import io.kvorum.node.net.json.JsonTrees;
 import java.nio.charset.StandardCharsets;
 
-/// Why an offline command has failed, in the form that `--result-file` reports.
+/// Why an offline command has failed. [#of] gives every other exception a reason too.
 public final class OfflineFailure extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
@@ -16,7 +16,7 @@ public final class OfflineFailure extends RuntimeException {
   private static final int MAX_MESSAGE_BYTES = 3_000;
 
   /// The kind of failure, with its name in the result.
-  enum Reason {
+  public enum Reason {
     INVALID_ARGUMENT("InvalidArgument"),
     NO_DATA("NoData"),
     NO_BACKUP("NoBackup"),
@@ -37,7 +37,7 @@ public final class OfflineFailure extends RuntimeException {
   private final String text;
   private final boolean retry;
 
-  OfflineFailure(Reason reason, String text) {
+  public OfflineFailure(Reason reason, String text) {
     this(reason, text, false);
   }
 
@@ -51,12 +51,12 @@ public final class OfflineFailure extends RuntimeException {
     this.retry = retry;
   }
 
-  static OfflineFailure invalid(String text) {
+  public static OfflineFailure invalid(String text) {
     return new OfflineFailure(Reason.INVALID_ARGUMENT, text);
   }
 
   /// Classifies whatever a command has thrown.
-  static OfflineFailure of(Throwable thrown) {
+  public static OfflineFailure of(Throwable thrown) {
     return switch (thrown) {
       case OfflineFailure known -> known;
       case RestoreTarget.OccupiedException occupied ->
@@ -92,11 +92,21 @@ public final class OfflineFailure extends RuntimeException {
         true);
   }
 
+  public Reason reason() {
+    return reason;
+  }
+
+  /// Whether the same command may succeed later.
+  public boolean mayPass() {
+    return retry;
+  }
+
   public String text() {
     return text;
   }
 
-  ObjectNode result() {
+  /// What `--result-file` gets.
+  public ObjectNode json() {
     ObjectNode result = JsonTrees.newObject();
     result
         .putObject("error")

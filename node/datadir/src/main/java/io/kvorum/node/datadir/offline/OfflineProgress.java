@@ -1,16 +1,12 @@
 package io.kvorum.node.datadir.offline;
 
-import java.io.PrintStream;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Prints at intervals what a long command is doing. A short one prints nothing.
-public final class OfflineProgress implements AutoCloseable {
-  private static final long INTERVAL_SECONDS = 10;
-
-  private final Semaphore closed = new Semaphore(0);
-  private volatile Phase phase = new Phase("starting", 0, new AtomicLong());
+/// How far an offline command is. Other threads may read it, and cancel the command through it.
+public final class OfflineProgress {
+  private volatile Phase phase;
+  private volatile boolean cancelled;
 
   private record Phase(String what, long total, AtomicLong done) {
     String line() {
@@ -18,8 +14,19 @@ public final class OfflineProgress implements AutoCloseable {
     }
   }
 
-  public OfflineProgress(PrintStream errors) {
-    Thread.ofPlatform().name("progress").daemon().start(() -> print(errors));
+  public OfflineProgress(String firstPhase) {
+    phase = new Phase(firstPhase, 0, new AtomicLong());
+  }
+
+  /// The present phase, with a percentage if its length is known.
+  public String line() {
+    return phase.line();
+  }
+
+  /// Makes the command fail when it next reports progress. A restore and a backup do that after
+  /// their last read, and before they mark their result as whole.
+  public void cancel() {
+    cancelled = true;
   }
 
   /// Begins a phase whose length is not known.
@@ -28,26 +35,19 @@ public final class OfflineProgress implements AutoCloseable {
   }
 
   /// Begins a phase of `total` units of work.
-  void begin(String what, long total) {
+  public void begin(String what, long total) {
+    requireNotCancelled();
     phase = new Phase(what, total, new AtomicLong());
   }
 
-  void advance(long units) {
+  public void advance(long units) {
+    requireNotCancelled();
     phase.done.addAndGet(units);
   }
 
-  private void print(PrintStream errors) {
-    try {
-      while (!closed.tryAcquire(INTERVAL_SECONDS, TimeUnit.SECONDS)) {
-        errors.println(phase.line());
-      }
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
+  private void requireNotCancelled() {
+    if (cancelled) {
+      throw new CancellationException("cancelled while " + line());
     }
-  }
-
-  @Override
-  public void close() {
-    closed.release();
   }
 }

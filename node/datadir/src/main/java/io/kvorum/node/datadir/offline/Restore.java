@@ -1,6 +1,5 @@
 package io.kvorum.node.datadir.offline;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.core.kv.apply.Compaction;
 import io.kvorum.node.core.kv.apply.HistoryImport;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
@@ -48,6 +47,7 @@ import java.util.List;
 public final class Restore {
   private static final int COMPACTION_STEP_CHANGES = 10_000;
 
+  private final Path backup;
   private final Options options;
   private final Migration migration;
   private final RestoredMember member;
@@ -60,14 +60,19 @@ public final class Restore {
   /// @param bumpFrom the revision that they are added to, if the backup's is lower
   /// @param compact the revision to compact at, or 0
   public record Options(
-      Path backup,
       Path dataDirectory,
       Path logDirectory,
       boolean skipHashCheck,
       long bumpRevision,
       long bumpFrom,
       long compact,
-      OperatorAccounts accounts) {}
+      OperatorAccounts accounts) {
+
+    Options withoutBump() {
+      return new Options(
+          dataDirectory, logDirectory, skipHashCheck, 0, bumpFrom, compact, accounts);
+    }
+  }
 
   /// What a backup lacks of a live migration. Without it, both sides would take writes, or a lock
   /// would get a second holder.
@@ -97,7 +102,13 @@ public final class Restore {
     }
   }
 
-  public Restore(Options options, Migration migration, RestoredMember member, OfflineProgress progress) {
+  public Restore(
+      Path backup,
+      Options options,
+      Migration migration,
+      RestoredMember member,
+      OfflineProgress progress) {
+    this.backup = backup;
     this.options = options;
     this.migration = migration;
     this.member = member;
@@ -105,7 +116,7 @@ public final class Restore {
   }
 
   /// Returns the result once the directory is durable.
-  public ObjectNode run() {
+  public RestoreResult run() {
     try (BackupFile file = open()) {
       if (!options.skipHashCheck()) {
         progress.begin("checking the backup's hash");
@@ -114,25 +125,25 @@ public final class Restore {
       progress.begin("restoring the keys", file.sizeBytes());
       return restore(new BackupContents(BoltFile.open(new CountedFile(file, progress))));
     } catch (DamagedBackupException | DamagedBoltException damage) {
-      throw new OfflineFailure(Reason.DAMAGED, options.backup() + ": " + damage.getMessage());
+      throw new OfflineFailure(Reason.DAMAGED, backup + ": " + damage.getMessage());
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot read " + options.backup() + ": " + e, e);
+      throw new UncheckedIOException("cannot read " + backup + ": " + e, e);
     }
   }
 
   private BackupFile open() {
     try {
-      return BackupFile.open(options.backup());
+      return BackupFile.open(backup);
     } catch (IOException e) {
       throw new OfflineFailure(Reason.NO_BACKUP, "cannot open the backup: " + e);
     }
   }
 
-  private ObjectNode restore(BackupContents file) {
+  private RestoreResult restore(BackupContents file) {
     file.requireKeys();
     try (RestoreTarget target =
         RestoreTarget.begin(options.dataDirectory(), options.logDirectory(), member.identity())) {
-      ObjectNode result = createState(file, target.directories().state());
+      RestoreResult result = createState(file, target.directories().state());
       var identity = new LogIdentity(member.identity().clusterId(), member.identity().memberId());
       DiskLog.create(
               new SegmentDirectory(target.directories().log()),
@@ -140,18 +151,18 @@ public final class Restore {
               identity,
               InitialState.BOOTSTRAPPED)
           .close();
-      target.finish(JsonTrees.write(result) + "\n");
+      target.finish(JsonTrees.write(result.json()) + "\n");
       return result;
     }
   }
 
-  private ObjectNode createState(BackupContents file, Path directory) {
+  private RestoreResult createState(BackupContents file, Path directory) {
     var holder =
         new StateHolder(
             directory, StoreSettings.forHeap(Runtime.getRuntime().maxMemory()), _ -> {});
     try {
       RocksStore store = holder.current().store();
-      ObjectNode result = fill(file, store);
+      RestoreResult result = fill(file, store);
       if (options.compact() > 0) {
         removeCompacted(store);
       }
@@ -163,7 +174,7 @@ public final class Restore {
     }
   }
 
-  private ObjectNode fill(BackupContents file, KvStore store) {
+  private RestoreResult fill(BackupContents file, KvStore store) {
     var filling = new HistoryImport(store);
     long skippedTo = file.forEachChange(change -> filling.add(checked(change)));
     BackupContents.Compaction found = file.compaction();
@@ -179,21 +190,17 @@ public final class Restore {
     long bumped = Math.addExact(Math.max(revision, seen), options.bumpRevision());
     long compactRevision = bumped > revision ? bumped : compacted;
 
-    ObjectNode result = JsonTrees.newObject();
-    result.put("clusterID", Long.toHexString(member.identity().clusterId()));
-    result.put("memberID", Long.toHexString(member.identity().memberId()));
-    result.put("revision", bumped);
-    result.put("backupRevision", revision);
-    if (compactRevision >= 0) {
-      result.put("compactRevision", compactRevision);
-    }
-    result.put("keys", filling.keys());
-    result.put("leases", leases.size());
+    var result =
+        new RestoreResult(
+            member.identity(),
+            bumped,
+            revision,
+            compactRevision,
+            filling.keys(),
+            leases.size(),
+            migration.fenced());
     filling.finish(leases, bumped, compactRevision);
     migration.write(store);
-    if (migration.fenced()) {
-      result.put("fenced", true);
-    }
     return result;
   }
 
@@ -215,7 +222,7 @@ public final class Restore {
       throw new OfflineFailure(
           Reason.OUT_OF_RANGE,
           "cannot compact at revision %d: %s holds revisions %d to %d"
-              .formatted(options.compact(), options.backup(), Math.max(ofBackup, 1), revision));
+              .formatted(options.compact(), backup, Math.max(ofBackup, 1), revision));
     }
     return options.compact();
   }

@@ -22,7 +22,7 @@ import java.util.Set;
 /// A backup file that was written from a view.
 ///
 /// @param sha256 of the whole file, as `sha256sum` prints it
-record SavedBackup(long sizeBytes, String sha256) {
+public record SavedBackup(long sizeBytes, String sha256) {
 
   /// Writes the file, which appears only when it is whole and durable. Only its owner can read it.
   static SavedBackup write(ReadView view, Path file, OfflineProgress progress) {

@@ -56,7 +56,7 @@ final class CrashedMember {
   private CrashedMember(Path data, RandomGenerator random) {
     this.random = random;
     Path empty = history.save(data.resolveSibling(data.getFileName() + ".empty"));
-    OfflineRun.of("restore-snapshot", empty, "--data-dir", data).success();
+    new TestRestore(empty, data).run().success();
     directory = DataDirectory.open(data, data.resolve("member/log"));
     store = open(new StateDirectory(directory.directories().state()).newest());
     kv = KvStateMachine.open(store);

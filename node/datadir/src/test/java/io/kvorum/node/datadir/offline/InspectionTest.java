@@ -35,9 +35,8 @@ final class InspectionTest {
           Path backup = directory.resolve("saved.db");
           Path work = directory.resolve("work");
 
-          var inspected =
-              OfflineRun.of("inspect", "--data-dir", data, "--hash", "--work-dir", work);
-          var saved = OfflineRun.of("save-snapshot", backup, "--data-dir", data);
+          var inspected = OfflineRun.inspect(data, work);
+          var saved = OfflineRun.save(backup, data);
 
           assertThat(OfflineRun.fingerprint(data)).isEqualTo(before);
           assertThat(work).isEmptyDirectory();
@@ -47,9 +46,8 @@ final class InspectionTest {
           assertThat(saved.success().get("sha256").textValue())
               .isEqualTo(OfflineRun.sha256(backup));
           Path restored = directory.resolve("restored" + seed);
-          OfflineRun.of("restore-snapshot", backup, "--data-dir", restored).success();
-          assertThat(OfflineRun.of("inspect", "--data-dir", restored, "--hash").number("hash"))
-              .isEqualTo(history.hash());
+          new TestRestore(backup, restored).run().success();
+          assertThat(OfflineRun.inspect(restored).number("hash")).isEqualTo(history.hash());
         });
   }
 
@@ -59,8 +57,7 @@ final class InspectionTest {
     Path data = directory.resolve("data");
     CrashedMember.createWithAlarm(data, isItsOwn, new SplittableRandom(1));
 
-    assertThat(OfflineRun.of("inspect", "--data-dir", data).success().has("corrupt"))
-        .isEqualTo(isItsOwn);
+    assertThat(OfflineRun.inspect(data).success().has("corrupt")).isEqualTo(isItsOwn);
   }
 
   /// A stop or an election touches the log long after the last write that the member received.
@@ -68,13 +65,12 @@ final class InspectionTest {
   void time_doesNotFollowTheFiles() throws IOException {
     Path data = directory.resolve("data");
     var _ = CrashedMember.create(data, Moment.COMPACTING, new SplittableRandom(1));
-    var before = OfflineRun.of("inspect", "--data-dir", data).success().get("time");
+    var before = OfflineRun.inspect(data).success().get("time");
 
     Files.setLastModifiedTime(
         CrashedMember.newestSegment(data.resolve("member/log")), FileTime.fromMillis(0));
 
-    assertThat(OfflineRun.of("inspect", "--data-dir", data).success().get("time"))
-        .isEqualTo(before);
+    assertThat(OfflineRun.inspect(data).success().get("time")).isEqualTo(before);
   }
 
   @Test
@@ -120,26 +116,17 @@ final class InspectionTest {
     var _ = CrashedMember.create(data, Moment.WRITING_THE_LOG, new SplittableRandom(1));
     Path link = Files.createSymbolicLink(directory.resolve("link"), data);
     Map<Path, String> before = OfflineRun.fingerprint(data);
-    OfflineRun.of("save-snapshot", link.resolve("x.db"), "--data-dir", data)
+    OfflineRun.save(link.resolve("x.db"), data)
         .assertFailed("InvalidArgument", "must stay unchanged");
-    OfflineRun.of("inspect", "--data-dir", link, "--work-dir", data.resolve("a/b"))
+    OfflineRun.inspect(link, data.resolve("a/b"))
         .assertFailed("InvalidArgument", "must stay unchanged");
     assertThat(OfflineRun.fingerprint(data)).isEqualTo(before);
   }
 
-  @Test
-  void mistakeOnTheCommandLine_isAResultThatFitsATerminationMessage() {
-    OfflineRun.of("inspect").assertFailed("InvalidArgument", "--data-dir is required");
-    OfflineRun.of("save-snapshot").assertFailed("InvalidArgument", "exactly one argument");
-    var run = OfflineRun.of("inspect", "--" + "\1".repeat(5_000));
-    run.assertFailed("InvalidArgument", "unknown flag");
-    assertThat(run.result().toString()).hasSizeLessThan(3_500);
-  }
-
   private void rejected(Path data, String reason, String message) {
     Path backup = directory.resolve("never.db");
-    OfflineRun.of("inspect", "--data-dir", data).assertFailed(reason, message);
-    OfflineRun.of("save-snapshot", backup, "--data-dir", data).assertFailed(reason, message);
+    OfflineRun.inspect(data).assertFailed(reason, message);
+    OfflineRun.save(backup, data).assertFailed(reason, message);
     assertThat(backup).doesNotExist();
   }
 }

@@ -11,9 +11,6 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.EntryType;
-import java.io.OutputStream;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -89,10 +86,8 @@ public final class MemberHistory {
   }
 
   public Path save(Path file) {
-    var nowhere = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
-    try (ReadView view = view();
-        var progress = new OfflineProgress(nowhere)) {
-      var _ = SavedBackup.write(view, file, progress);
+    try (ReadView view = view()) {
+      var _ = SavedBackup.write(view, file, new OfflineProgress("saving"));
     }
     return file;
   }

@@ -4,42 +4,48 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.node.config.ExitCode;
+import io.kvorum.node.datadir.DataDirectory;
 import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.net.json.JsonTrees;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// One offline command that has run in this process.
-public record OfflineRun(ExitCode exitCode, ObjectNode result) {
-  public static OfflineRun of(Object... words) {
-    var line = new ArrayList<>(Arrays.stream(words).map(String::valueOf).toList());
-    line.add("--result-file=-");
-    var output = new ByteArrayOutputStream();
-    var stream = new PrintStream(output, true, StandardCharsets.UTF_8);
-    ExitCode code = OfflineCommands.run(line, stream, stream);
-    List<String> results =
-        output
-            .toString(StandardCharsets.UTF_8)
-            .lines()
-            .filter(text -> text.startsWith("{"))
-            .toList();
-    return new OfflineRun(code, JsonTrees.parseObject(results.getLast()));
+/// The result or the failure of one offline command, as `--result-file` shows it.
+public record OfflineRun(ObjectNode result) {
+
+  static OfflineRun of(Function<OfflineProgress, ObjectNode> command) {
+    try {
+      return new OfflineRun(command.apply(new OfflineProgress("starting")));
+    } catch (RuntimeException thrown) {
+      return new OfflineRun(OfflineFailure.of(thrown).json());
+    }
+  }
+
+  public static OfflineRun inspect(Path data) {
+    return inspect(data, data.resolveSibling("work"));
+  }
+
+  static OfflineRun inspect(Path data, Path work) {
+    return of(progress -> new Inspection(options(data, work), progress).inspect().json());
+  }
+
+  public static OfflineRun save(Path backup, Path data) {
+    Inspection.Options options = options(data, data.resolveSibling("work"));
+    return of(progress -> new Inspection(options, progress).save(backup).json());
+  }
+
+  private static Inspection.Options options(Path data, Path work) {
+    return new Inspection.Options(data, DataDirectory.defaultLog(data), work, true);
   }
 
   public ObjectNode success() {
-    assertThat(exitCode).as(result.toString()).isEqualTo(ExitCode.GRACEFUL);
+    assertThat(result.has("error")).as(result.toString()).isFalse();
     return result;
   }
 
@@ -48,7 +54,7 @@ public record OfflineRun(ExitCode exitCode, ObjectNode result) {
   }
 
   public void assertFailed(String reason, String message) {
-    assertThat(exitCode).as(result.toString()).isEqualTo(ExitCode.FATAL);
+    assertThat(result.has("error")).as(result.toString()).isTrue();
     JsonNode error = JsonTrees.object(result, "error");
     assertThat(JsonTrees.text(error, "message")).contains(message);
     assertThat(JsonTrees.text(error, "reason")).as(result.toString()).isEqualTo(reason);

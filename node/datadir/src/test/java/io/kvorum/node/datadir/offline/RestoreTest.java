@@ -41,7 +41,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// `restore-snapshot` can be repeated, compacts as a member does, and never removes a member.
+/// A restore can be repeated, compacts as a member does, and never removes a member.
 final class RestoreTest {
   /// What a restore creates in `member/`, the last first.
   private static final List<String> CREATED =
@@ -59,6 +59,7 @@ final class RestoreTest {
 
   @TempDir Path directory;
   private final MemberHistory history = new MemberHistory();
+  private int restores;
 
   @Test
   void compact_givesTheHashAndRowsOfACompactedMember() {
@@ -76,10 +77,10 @@ final class RestoreTest {
           }
           source.add(new Command.Compact(at));
           Path data = directory.resolve("data" + seed);
-          OfflineRun.of("restore-snapshot", backup, "--data-dir", data, "--compact", at).success();
+          new TestRestore(backup, data).compact(at).run().success();
 
           Path again = directory.resolve("again.db");
-          var saved = OfflineRun.of("save-snapshot", again, "--data-dir", data, "--hash");
+          var saved = OfflineRun.save(again, data);
           assertThat(saved.number("hash")).isEqualTo(source.hash());
           var compaction = new Compaction(source.store);
           while (compaction.step(1_000)) {
@@ -96,19 +97,23 @@ final class RestoreTest {
     byte[] bytes = Files.readAllBytes(backup);
     bytes[bytes.length / 2] ^= 1;
     Files.write(backup, bytes);
-    OfflineRun.of("restore-snapshot", backup, "--data-dir", directory.resolve("new"))
+    new TestRestore(backup, directory.resolve("new"))
+        .run()
         .assertFailed("Damaged", "expected sha256");
     assertThat(directory.resolve("new/member/IDENTITY")).doesNotExist();
-    OfflineRun.of("restore-snapshot", history.save(backup), "--data-dir", directory.resolve("new"))
-        .success();
+    new TestRestore(history.save(backup), directory.resolve("new")).run().success();
   }
 
   @Test
   void keyBeyondTheLimit_isReported_alsoForAStandby() {
     history.add(MemberHistory.put("k".repeat(8_193), "v"));
 
-    restore(directory.resolve("new")).assertFailed("InvalidArgument", "revision 2 has 8193 bytes");
-    restore(directory.resolve("standby"), "--standby-of=7")
+    restore(directory.resolve("new"))
+        .run()
+        .assertFailed("InvalidArgument", "revision 2 has 8193 bytes");
+    restore(directory.resolve("standby"))
+        .standbyOf(7)
+        .run()
         .assertFailed("InvalidArgument", "8193 bytes");
   }
 
@@ -117,11 +122,8 @@ final class RestoreTest {
   void copyOfAStandby_isBumped_butAnImportIsNot() {
     history.add(MemberHistory.put("k", "v"));
     Path old = directory.resolve("old");
-    String bump = "--bump-revision=1000";
-    assertThat(restore(old, "--standby-of=0", bump, "--mark-compacted").number("revision"))
-        .isEqualTo(2);
-    OfflineRun copy =
-        restore(directory.resolve("new"), "--copy-of=" + old, bump, "--mark-compacted");
+    assertThat(restore(old).standbyOf(0).bump(1000).run().number("revision")).isEqualTo(2);
+    OfflineRun copy = restore(directory.resolve("new")).copyOf(old).bump(1000).run();
     assertThat(copy.number("revision")).isEqualTo(1002);
   }
 
@@ -129,7 +131,7 @@ final class RestoreTest {
   @Test
   void copyOfAStandby_isBumpedFromItsSourcesRevision() {
     Path old = directory.resolve("old");
-    restore(old, "--standby-of=7").success();
+    restore(old).standbyOf(7).run().success();
     var record = StandbyRecord.newBuilder();
     record.getSourceBuilder().setClusterId(7).setRevision(5_000);
     var home =
@@ -145,22 +147,33 @@ final class RestoreTest {
       home.close();
     }
     Path plain = directory.resolve("plain");
-    assertThat(restore(plain, "--copy-of=" + old).number("revision")).isEqualTo(1);
+    assertThat(restore(plain).copyOf(old).run().number("revision")).isEqualTo(1);
 
-    OfflineRun bumped =
-        restore(
-            directory.resolve("new"),
-            "--copy-of=" + plain,
-            "--bump-revision=1000",
-            "--mark-compacted");
+    OfflineRun bumped = restore(directory.resolve("new")).copyOf(plain).bump(1000).run();
 
     assertThat(bumped.number("revision")).isEqualTo(6_000);
   }
 
   @Test
+  void repeatedRestore_hasTheSameResult_withItsBumpAndFence() {
+    history.addRandom(20, new SplittableRandom(1));
+    RestoreRequest bumped = newRestore().bump(1000).request();
+    var request = new RestoreRequest(bumped.options(), bumped.member(), true, true);
+    assertThat(request.checkTarget()).isEmpty();
+
+    RestoreResult result =
+        request.run(
+            directory.resolve("backup.db"),
+            new RestoreRequest.Origin.Backup(),
+            new OfflineProgress("starting"));
+
+    assertThat(result.fenced()).isTrue();
+    assertThat(request.checkTarget()).contains(result);
+  }
+
+  @Test
   void missingFile_hasItsOwnReason() {
-    OfflineRun.of("restore-snapshot", "gone.db", "--data-dir", directory)
-        .assertFailed("NoBackup", "gone.db");
+    new TestRestore(Path.of("gone.db"), directory).run().assertFailed("NoBackup", "gone.db");
   }
 
   @Test
@@ -168,7 +181,9 @@ final class RestoreTest {
     List.of("1", "2", "3").forEach(value -> history.add(MemberHistory.put("k", value)));
     history.add(new Command.Compact(3));
     for (long revision : List.of(2L, 5L)) {
-      restore(directory.resolve("data"), "--compact=" + revision)
+      restore(directory.resolve("data"))
+          .compact(revision)
+          .run()
           .assertFailed("OutOfRange", "holds revisions 3 to 4");
     }
   }
@@ -179,7 +194,7 @@ final class RestoreTest {
     Path data = directory.resolve("volume");
     Files.createDirectories(data.resolve("lost+found"));
     Path member = data.resolve("member");
-    ObjectNode result = restore(data).success();
+    ObjectNode result = restore(data).run().success();
     for (int undone = 0; undone <= CREATED.size(); undone++) {
       Files.move(member.resolve("IDENTITY"), member.resolve("RESTORING"));
       CREATED
@@ -188,16 +203,16 @@ final class RestoreTest {
       if (Files.exists(member.resolve("RESTORING"))) {
         assertThatThrownBy(() -> DataDirectory.open(data, member.resolve("log")))
             .hasMessageContaining("unfinished restore");
-        OfflineRun.of("inspect", "--data-dir", data).assertFailed("Damaged", "unfinished restore");
-        OfflineRun.of("restore-snapshot", "any.db", "--data-dir", data)
+        OfflineRun.inspect(data).assertFailed("Damaged", "unfinished restore");
+        new TestRestore(Path.of("any.db"), data)
+            .run()
             .assertFailed("DataDirNotEmpty", "unfinished restore; remove it");
       }
-      assertThat(restore(data).success()).isEqualTo(result);
-      assertThat(OfflineRun.of("inspect", "--data-dir", data, "--hash").number("hash"))
-          .isEqualTo(history.hash());
+      assertThat(restore(data).run().success()).isEqualTo(result);
+      assertThat(OfflineRun.inspect(data).number("hash")).isEqualTo(history.hash());
     }
     Map<Path, String> finished = OfflineRun.fingerprint(data);
-    var again = OfflineRun.of("restore-snapshot", "gone.db", "--data-dir", data, "--if-missing");
+    var again = new TestRestore(Path.of("gone.db"), data).ifMissing().run();
     assertThat(again.success()).isEqualTo(result);
     assertThat(OfflineRun.fingerprint(data)).isEqualTo(finished);
   }
@@ -207,22 +222,24 @@ final class RestoreTest {
     Path data = directory.resolve("data");
     var _ = CrashedMember.create(data, Moment.COMPACTING, new SplittableRandom(1));
     Map<Path, String> before = OfflineRun.fingerprint(data);
-    restore(data).success();
-    restore(data, "--initial-cluster-token=other")
-        .assertFailed("DataDirNotEmpty", "a member's data");
-    String itsLog = "--wal-dir=" + data.resolve("member/log");
+    restore(data).run().success();
+    restore(data).token("other").run().assertFailed("DataDirNotEmpty", "a member's data");
+    Path itsLog = data.resolve("member/log");
     Path other = directory.resolve("other");
-    restore(other, itsLog).assertFailed("DataDirNotEmpty", "a member's data");
+    restore(other).logIn(itsLog).run().assertFailed("DataDirNotEmpty", "a member's data");
     assertThat(OfflineRun.fingerprint(data)).isEqualTo(before);
 
-    restore(other, "--compact=99").assertFailed("OutOfRange", "cannot compact");
-    restore(other, itsLog).assertFailed("DataDirNotEmpty", "a member has run on this log");
-    OfflineRun.of("inspect", "--data-dir", data).success();
+    restore(other).compact(99).run().assertFailed("OutOfRange", "cannot compact");
+    restore(other)
+        .logIn(itsLog)
+        .run()
+        .assertFailed("DataDirNotEmpty", "a member has run on this log");
+    OfflineRun.inspect(data).success();
 
     for (String lost : List.of("RESTORED", "IDENTITY")) {
       Files.delete(data.resolve("member").resolve(lost));
       before = OfflineRun.fingerprint(data);
-      restore(data).assertFailed("DataDirNotEmpty", "a member's data");
+      restore(data).run().assertFailed("DataDirNotEmpty", "a member's data");
       assertThat(OfflineRun.fingerprint(data)).isEqualTo(before);
     }
   }
@@ -239,9 +256,9 @@ final class RestoreTest {
     history.store.write(batch);
 
     Path data = directory.resolve("data");
-    assertThat(restore(data).number("leases")).isEqualTo(2);
+    assertThat(restore(data).run().number("leases")).isEqualTo(2);
     Path saved = directory.resolve("saved.db");
-    OfflineRun.of("save-snapshot", saved, "--data-dir", data).success();
+    OfflineRun.save(saved, data).success();
     List<Lease> leases = read(saved, BackupContents::leases);
     assertThat(leases).containsOnly(new Lease(-7, 60, 0), new Lease(1, 10, 0));
   }
@@ -260,9 +277,9 @@ final class RestoreTest {
         .forEach(history::add);
   }
 
-  private void withRestored(Consumer<KvStateMachine> check, String... flags) {
-    Path data = directory.resolve("data" + List.of(flags).hashCode());
-    restore(data, flags).success();
+  private void withRestored(TestRestore restore, Consumer<KvStateMachine> check) {
+    restore.run().success();
+    Path data = restore.data();
     var state =
         new StateHolder(data.resolve("member/state"), StoreSettings.forHeap(1L << 28), _ -> {});
     try {
@@ -288,13 +305,15 @@ final class RestoreTest {
   void accounts_awaitADecision_unlessTheyAreAStandbys() {
     addTenant();
 
-    withRestored(kv -> assertThat(accounts(kv).isDecided()).isTrue(), "--standby-of=0");
-    withRestored(kv -> {
-      assertThat(accounts(kv).enabled()).isTrue();
-      assertThat(accounts(kv).isDecided()).isFalse();
-      apply(kv, Identity.CLUSTER, new AuthCommand.Enable());
-      assertThat(accounts(kv).isDecided()).isTrue();
-    });
+    withRestored(newRestore().standbyOf(0), kv -> assertThat(accounts(kv).isDecided()).isTrue());
+    withRestored(
+        newRestore(),
+        kv -> {
+          assertThat(accounts(kv).enabled()).isTrue();
+          assertThat(accounts(kv).isDecided()).isFalse();
+          apply(kv, Identity.CLUSTER, new AuthCommand.Enable());
+          assertThat(accounts(kv).isDecided()).isTrue();
+        });
   }
 
   @Test
@@ -304,16 +323,18 @@ final class RestoreTest {
     List.of(1L, 2L, 3L)
         .forEach(id -> history.add(new Command.OnBehalf(tenant, new Command.LeaseGrant(id, 10))));
 
-    withRestored(kv -> {
-      // A backup has no limits, so nobody is a tenant yet.
-      apply(kv, tenant, new Command.LeaseRevoke(1));
-      apply(kv, Identity.CLUSTER, TENANT);
-      apply(kv, tenant, new Command.LeaseRevoke(2));
-      apply(kv, new Identity("by-hand", 100, true), new Command.LeaseRevoke(3));
-      try (ReadView view = kv.view()) {
-        assertThat(view.leases()).map(Lease::id).containsExactly(3L);
-      }
-    });
+    withRestored(
+        newRestore(),
+        kv -> {
+          // A backup has no limits, so nobody is a tenant yet.
+          apply(kv, tenant, new Command.LeaseRevoke(1));
+          apply(kv, Identity.CLUSTER, TENANT);
+          apply(kv, tenant, new Command.LeaseRevoke(2));
+          apply(kv, new Identity("by-hand", 100, true), new Command.LeaseRevoke(3));
+          try (ReadView view = kv.view()) {
+            assertThat(view.leases()).map(Lease::id).containsExactly(3L);
+          }
+        });
   }
 
   @Test
@@ -326,13 +347,12 @@ final class RestoreTest {
     addTenant();
 
     withRestored(
+        newRestore().dropManaged().declared("by-hand"),
         kv -> {
           assertThat(accounts(kv).users())
               .map(each -> each.name())
               .containsExactly("kvorum-operator", "other", "root");
-        },
-        "--drop-managed-users=true",
-        "--declared-users=by-hand");
+        });
   }
 
   @Test
@@ -342,14 +362,15 @@ final class RestoreTest {
     addTenant();
 
     withRestored(
+        newRestore().declared("root"),
         kv -> {
           assertThat(accounts(kv).user("root")).as("enabling needs root").isPresent();
-        },
-        "--declared-users=root");
+        });
     withRestored(
-        kv -> assertThat(accounts(kv).user("root").orElseThrow().passwordHash()).startsWith("$2"),
-        "--declared-users=root",
-        "--operator-password-file=" + Files.writeString(directory.resolve("password"), "new"));
+        newRestore()
+            .declared("root")
+            .password(Files.writeString(directory.resolve("password"), "new")),
+        kv -> assertThat(accounts(kv).user("root").orElseThrow().passwordHash()).startsWith("$2"));
   }
 
   /// The StoreUser may have a certificate by now, and nothing else would end the old password.
@@ -359,11 +380,11 @@ final class RestoreTest {
     history.add(new Command.OnBehalf(Identity.CLUSTER, new AuthCommand.Disable()));
 
     withRestored(
+        newRestore().declared("a/app"),
         kv -> {
           assertThat(accounts(kv).enabled()).isFalse();
           assertThat(accounts(kv).user("a/app~1")).isEmpty();
-        },
-        "--declared-users=a/app");
+        });
   }
 
   /// A rotation would give the restored password an overlap.
@@ -372,7 +393,8 @@ final class RestoreTest {
     addTenant();
     history.add(new Command.OnBehalf(Identity.CLUSTER, new AuthCommand.Disable()));
 
-    withRestored(kv -> assertThat(accounts(kv).user("a/app~1")).isEmpty(), "--drop-managed-users");
+    withRestored(
+        newRestore().dropManaged(), kv -> assertThat(accounts(kv).user("a/app~1")).isEmpty());
   }
 
   @Test
@@ -381,8 +403,8 @@ final class RestoreTest {
     addTenant();
 
     withRestored(
-        kv -> assertThat(accounts(kv).user("root~1")).isPresent(),
-        "--operator-password-file=" + Files.writeString(directory.resolve("password"), "new"));
+        newRestore().password(Files.writeString(directory.resolve("password"), "new")),
+        kv -> assertThat(accounts(kv).user("root~1")).isPresent());
   }
 
   @Test
@@ -390,13 +412,11 @@ final class RestoreTest {
     addTenant();
 
     withRestored(
+        newRestore().standbyOf(1).dropManaged().declared("by-hand"),
         kv -> {
           assertThat(accounts(kv).user("by-hand")).isPresent();
           assertThat(accounts(kv).user("a/app~1")).isPresent();
-        },
-        "--standby-of=1",
-        "--drop-managed-users",
-        "--declared-users=by-hand");
+        });
   }
 
   @Test
@@ -405,6 +425,9 @@ final class RestoreTest {
     history.add(new Command.OnBehalf(Identity.CLUSTER, new AuthCommand.Disable()));
 
     withRestored(
+        newRestore()
+            .dropManaged()
+            .password(Files.writeString(directory.resolve("password"), "new")),
         kv -> {
           assertThat(accounts(kv).enabled()).isTrue();
           assertThat(accounts(kv).users())
@@ -413,18 +436,16 @@ final class RestoreTest {
               .containsExactly("by-hand", "kvorum-operator", "root");
           assertThat(accounts(kv).user("root").orElseThrow().passwordHash()).startsWith("$2");
           assertThat(accounts(kv).roles()).isEmpty();
-        },
-        "--drop-managed-users",
-        "--operator-password-file=" + Files.writeString(directory.resolve("password"), "new"));
+        });
   }
 
-  private OfflineRun restore(Path data, String... flags) {
-    Path backup = history.save(directory.resolve("backup.db"));
-    var words =
-        new ArrayList<Object>(
-            List.of("restore-snapshot", backup, "--data-dir", data, "--if-missing"));
-    words.addAll(List.of(flags));
-    return OfflineRun.of(words.toArray());
+  private TestRestore newRestore() {
+    restores++;
+    return restore(directory.resolve("data" + restores));
+  }
+
+  private TestRestore restore(Path data) {
+    return new TestRestore(history.save(directory.resolve("backup.db")), data).ifMissing();
   }
 
   private static List<HistoryWalk.Change> changes(Path backup) throws IOException {

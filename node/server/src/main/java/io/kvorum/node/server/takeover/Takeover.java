@@ -12,10 +12,7 @@ import io.kvorum.node.datadir.offline.OperatorAccounts;
 import io.kvorum.node.datadir.offline.Restore;
 import io.kvorum.node.storage.log.DiskLog;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.io.PrintStream;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -90,19 +87,11 @@ public final class Takeover {
           log + " holds the log of an earlier member: move it away, or choose another --wal-dir");
     }
     var options =
-        new Restore.Options(
-            member.resolve("snap/db"),
-            staging,
-            stagedLog(),
-            true,
-            0,
-            0,
-            0,
-            OperatorAccounts.UNCHANGED);
-    try (var progress =
-        new OfflineProgress(
-            new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8))) {
-      var _ = new Restore(options, Restore.Migration.NONE, restored, progress).run();
+        new Restore.Options(staging, stagedLog(), true, 0, 0, 0, OperatorAccounts.UNCHANGED);
+    Path backup = member.resolve("snap/db");
+    var progress = new OfflineProgress("taking over");
+    try {
+      var _ = new Restore(backup, options, Restore.Migration.NONE, restored, progress).run();
     } catch (OfflineFailure failure) {
       throw new StartFailure(ExitCode.DAMAGED_STATE, failure.text());
     } catch (RuntimeException failure) {

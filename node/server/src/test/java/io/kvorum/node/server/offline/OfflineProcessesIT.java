@@ -48,16 +48,14 @@ final class OfflineProcessesIT {
       Thread writer = Thread.ofPlatform().start(() -> write(address, acknowledged));
       Await.until("some writes", BOUND, () -> acknowledged.get() > 20);
       long earlier = acknowledged.get();
-      assertThat(OfflineRun.of("inspect", "--data-dir", data).number("revision"))
-          .isGreaterThanOrEqualTo(earlier);
-      OfflineRun.of("save-snapshot", backup, "--data-dir", data)
-          .assertFailed("InvalidArgument", "a member is running");
+      assertThat(OfflineRun.inspect(data).number("revision")).isGreaterThanOrEqualTo(earlier);
+      OfflineRun.save(backup, data).assertFailed("InvalidArgument", "a member is running");
       member.kill();
       var _ = member.awaitExit(BOUND);
       writer.join();
     }
     Map<Path, String> before = OfflineRun.fingerprint(data);
-    var saved = OfflineRun.of("save-snapshot", backup, "--data-dir", data);
+    var saved = OfflineRun.save(backup, data);
     assertThat(saved.number("revision")).isBetween(acknowledged.get(), acknowledged.get() + 1);
     assertThat(saved.success().get("name").textValue()).isEqualTo("default");
     assertThat(OfflineRun.fingerprint(data)).isEqualTo(before);

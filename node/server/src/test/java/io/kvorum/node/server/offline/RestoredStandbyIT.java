@@ -18,6 +18,7 @@ import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.datadir.offline.MemberHistory;
 import io.kvorum.node.datadir.offline.OfflineRun;
+import io.kvorum.node.datadir.offline.TestRestore;
 import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.etcd.AlarmRequest;
 import io.kvorum.node.proto.etcd.AlarmType;
@@ -123,7 +124,7 @@ final class RestoredStandbyIT {
     history.add(new AuthCommand.GrantRole("root", "root"));
     history.add(new AuthCommand.Enable());
     Path file = history.save(directory.resolve("old.db"));
-    OfflineRun.of("restore-snapshot", file, "--data-dir", directory.resolve("data")).success();
+    new TestRestore(file, directory.resolve("data")).run().success();
 
     withStandby(
         _ -> call("range", KVGrpc.getRangeMethod(), RangeRequest.newBuilder().setKey(KEY).build()));
@@ -154,8 +155,8 @@ final class RestoredStandbyIT {
     Path data = directory.resolve("data");
     Path old = Files.move(data, directory.resolve("old"));
     Path file = directory.resolve("old.db");
-    OfflineRun.of("save-snapshot", file, "--data-dir", old).success();
-    OfflineRun.of("restore-snapshot", file, "--data-dir", data, "--copy-of", old).success();
+    OfflineRun.save(file, old).success();
+    new TestRestore(file, data).copyOf(old).run().success();
 
     withStandby(_ -> {
       assertThat(state().getRecord().getPhase()).isEqualTo(Phase.DRAINING);
@@ -214,16 +215,14 @@ final class RestoredStandbyIT {
     var history = new MemberHistory();
     history.add(new Command.LeaseGrant(LEASE, 600));
     history.add(new AuthCommand.RoleAdd("kvorum:tenant:red:/red/"));
-    String data = "--data-dir=" + directory.resolve("data");
-    OfflineRun.of(
-            "restore-snapshot",
-            history.save(directory.resolve("source.db")),
-            data,
-            "--standby-of=0",
-            "--if-missing")
+    Path data = directory.resolve("data");
+    new TestRestore(history.save(directory.resolve("source.db")), data)
+        .standbyOf(0)
+        .ifMissing()
+        .run()
         .success();
     return OfflineProcessesIT.node(
-            data,
+            "--data-dir=" + data,
             "--enable-v2",
             "--listen-client-urls=http://" + address + ":2379",
             "--advertise-client-urls=http://" + address + ":2379",

@@ -25,8 +25,6 @@ import io.kvorum.testkit.fuzz.FuzzTarget;
 import io.kvorum.testkit.fuzz.FuzzedParser;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.io.PrintStream;
 import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -41,7 +39,6 @@ import java.util.NoSuchElementException;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.platform.commons.support.ReflectionSupport;
 
 /// The files of etcd: the pages of a backup, its rows, and the WAL that `etcdutl` restores. A
@@ -59,21 +56,15 @@ final class EtcdFilesFuzzTest extends FuzzTarget {
   private final Method fill =
       method("node.datadir.offline.Restore", "fill", BackupContents.class, KvStore.class);
   private final Path wal = temporaryFile();
-  private final OfflineProgress progress =
-      new OfflineProgress(new PrintStream(OutputStream.nullOutputStream()));
   private final Restore restore =
       new Restore(
-          new Restore.Options(wal, wal, wal, true, 0, 0, 0, OperatorAccounts.UNCHANGED),
+          wal,
+          new Restore.Options(wal, wal, true, 0, 0, 0, OperatorAccounts.UNCHANGED),
           Restore.Migration.NONE,
           new RestoredMember(new DataDirectory.Identity(1, 2), List.of()),
-          progress);
+          new OfflineProgress("fuzzing"));
 
   EtcdFilesFuzzTest() throws Exception {}
-
-  @AfterEach
-  void close() {
-    progress.close();
-  }
 
   @Override
   protected List<FuzzedParser> parsers() {

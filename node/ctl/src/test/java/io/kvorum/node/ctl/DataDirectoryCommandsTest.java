@@ -1,0 +1,54 @@
+package io.kvorum.node.ctl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.node.etcdformat.BackupFile;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// What the commands on data directories print and report.
+final class DataDirectoryCommandsTest {
+  @TempDir Path directory;
+
+  @Test
+  void restoredDirectory_isDefragmentedInspectedAndSaved() throws IOException {
+    Path backup = directory.resolve("empty.db");
+    BackupFile.writeEmpty(backup);
+    Path data = directory.resolve("data");
+    String flag = "--data-dir=" + data;
+
+    assertThat(succeed("snapshot", "restore", backup.toString(), flag).errors())
+        .contains("restored 0 keys and 0 leases at revision 1 into " + data + "\n");
+    assertThat(succeed("etcdutl", "defrag", flag).errors()).contains("defragmented " + data);
+    assertThat(succeed("inspect", flag, "--hash").output())
+        .contains("LAST INDEX        1\n", "HASH");
+    assertThat(succeed("inspect", flag, "-w", "json").output())
+        .contains("\"revision\":1,")
+        .doesNotContain("hash");
+    String saved = directory.resolve("saved.db").toString();
+    assertThat(succeed("save-snapshot", saved, flag).output()).contains("SHA256");
+    assertThat(succeed("snapshot", "status", saved).errors()).isEmpty();
+  }
+
+  @Test
+  void mistake_isAResultThatFitsATerminationMessage() {
+    Path result = directory.resolve("result");
+    String flag = "--result-file=" + result;
+    assertThat(CommandRun.of("inspect", flag))
+        .isEqualTo(new CommandRun(1, "", "Error: --data-dir is required\n"));
+    assertThat(result).content().contains("\"reason\":\"InvalidArgument\"");
+    assertThat(CommandRun.of("save-snapshot").errors()).contains("exactly one argument");
+
+    assertThat(CommandRun.of("inspect", flag, "--data-dir=" + "\1".repeat(5_000)).exitCode())
+        .isOne();
+    assertThat(result).content().contains("cannot read").hasSizeLessThan(3_500);
+  }
+
+  private static CommandRun succeed(String... words) {
+    CommandRun run = CommandRun.of(words);
+    assertThat(run.exitCode()).as(run.errors()).isZero();
+    return run;
+  }
+}
