@@ -35,6 +35,10 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
+      <artifactId>node-datadir</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
       <artifactId>node-proxy</artifactId>
     </dependency>
     <dependency>
@@ -79,6 +83,13 @@
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>node-core</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>node-datadir</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>

@@ -2,14 +2,13 @@ package io.kvorum.node.server;
 
 import io.kvorum.node.config.ExitCode;
 import io.kvorum.node.config.ProxyConfigReader;
+import io.kvorum.node.datadir.StopReasons;
+import io.kvorum.node.net.process.Signals;
 import io.kvorum.node.proxy.ProxyLauncher;
 import io.kvorum.node.server.cluster.peer.GrpcClusterProbe;
 import io.kvorum.node.server.member.RunningMember;
-import io.kvorum.node.server.member.StopReasons;
-import io.kvorum.node.server.offline.OfflineCommands;
 import io.kvorum.node.transport.logging.Logs;
 import io.kvorum.node.transport.process.ProcessExit;
-import io.kvorum.node.transport.process.Signals;
 import java.security.Security;
 import java.util.List;
 
@@ -60,9 +59,10 @@ public final class Main {
     if (ProxyConfigReader.handles(arguments)) {
       return ProxyLauncher.run(arguments);
     }
-    return OfflineCommands.handles(arguments)
-        ? OfflineCommands.run(arguments, System.out, System.err)
-        : new NodeLauncher(RunningMember.START, new GrpcClusterProbe())
-            .run(arguments, System.getenv());
+    if (SuspendedMember.handles(arguments)) {
+      return SuspendedMember.run(arguments, System.out);
+    }
+    return new NodeLauncher(RunningMember.START, new GrpcClusterProbe())
+        .run(arguments, System.getenv());
   }
 }

@@ -7,13 +7,15 @@ import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.config.V2ProxyConfig;
 import io.kvorum.node.config.Version;
+import io.kvorum.node.datadir.DamageRecord;
+import io.kvorum.node.datadir.DataDirectory;
+import io.kvorum.node.datadir.StopReason;
+import io.kvorum.node.datadir.StopReasons;
 import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.proxy.v2.ClusterFile;
 import io.kvorum.node.proxy.v2.V2MemberLookup;
 import io.kvorum.node.proxy.v2.V2Proxy;
 import io.kvorum.node.server.cluster.bootstrap.Bootstrap;
-import io.kvorum.node.server.cluster.bootstrap.DamageRecord;
-import io.kvorum.node.server.cluster.bootstrap.DataDirectory;
 import io.kvorum.node.server.cluster.discovery.FullClusterException;
 import io.kvorum.node.server.cluster.discovery.TokenDiscovery;
 import io.kvorum.node.server.cluster.peer.ClusterProbe;
@@ -22,16 +24,13 @@ import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.http.metrics.MemberMetrics;
 import io.kvorum.node.server.listener.ClientPorts;
 import io.kvorum.node.server.member.Member;
-import io.kvorum.node.server.member.StopReasons;
-import io.kvorum.node.server.offline.Takeover;
 import io.kvorum.node.server.pipeline.MemberEvents;
-import io.kvorum.node.server.pipeline.MemberEvents.StopReason;
+import io.kvorum.node.server.takeover.Takeover;
 import io.kvorum.node.transport.limits.Share;
 import io.kvorum.node.transport.logging.RateLimitedLog;
 import io.kvorum.node.transport.port.EarlySockets;
 import io.kvorum.node.transport.port.EventLoops;
 import io.kvorum.node.transport.process.ProcessExit;
-import io.kvorum.node.transport.process.Signals;
 import io.kvorum.node.transport.process.SystemdNotify;
 import io.kvorum.node.transport.tls.NodeTls;
 import java.io.IOException;
@@ -183,7 +182,7 @@ final class Node {
       SystemdNotify.notifyReady();
       return switch (awaitEnd()) {
         case End.Asked(int signal) -> {
-          Signals.logReceived(signal);
+          ProcessExit.logSignal(signal);
           yield ExitCode.GRACEFUL;
         }
         case End.Stopped(StopReason reason) -> exitCode(reason);
@@ -317,7 +316,7 @@ final class Node {
   private ExitCode await(Member member) {
     return switch (awaitEnd()) {
       case End.Asked(int signal) -> {
-        Signals.logReceived(signal);
+        ProcessExit.logSignal(signal);
         log.atInfo().addKeyValue("name", config.name()).log("closing etcd server");
         member.close(!isScratch);
         log.info("stopped serving peer traffic");

@@ -12,7 +12,7 @@ import io.kvorum.node.server.cluster.raftsnapshot.SnapshotFetch;
 import io.kvorum.node.server.cluster.raftsnapshot.SnapshotSender;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.config.MemberConfig.BootstrapMode;
-import io.kvorum.node.server.config.MemberConfig.NamedMember;
+import io.kvorum.node.datadir.NamedMember;
 import io.kvorum.node.server.listener.ClientListeners;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

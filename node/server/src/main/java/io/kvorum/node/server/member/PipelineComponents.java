@@ -18,7 +18,7 @@ import io.kvorum.node.core.replica.SnapshotOffer;
 import io.kvorum.node.core.replica.Stages;
 import io.kvorum.node.server.api.auth.OpenPeerPortWarning;
 import io.kvorum.node.server.api.lease.LeaseObserver;
-import io.kvorum.node.server.cluster.raftsnapshot.StateHolder;
+import io.kvorum.node.datadir.StateHolder;
 import io.kvorum.node.server.cluster.revisionclock.ArchiveDriver;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.pipeline.ApplyStage;

@@ -1,6 +1,6 @@
 package io.kvorum.node.server.member;
 
-import io.kvorum.node.server.cluster.raftsnapshot.StateHolder;
+import io.kvorum.node.datadir.StateHolder;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.pipeline.LatestView;
 import io.kvorum.node.server.pipeline.space.MemberDisk;
