@@ -29,9 +29,9 @@ ctl_flags=(-XX:+UseSerialGC -XX:Tier0InvokeNotifyFreqLog=10 -Dio.netty.jfr.enabl
 # MB, the member triggers a collection; the collector itself would wait until the heap is at its maximum.
 # The cache needs compressed pointers, which a percentage would turn off on a very large machine.
 if [[ ! ${KVORUM_JAVA_OPTS:-} =~ -Xm|HeapSize|NewSize|RAMPercentage|GC ]]; then
-  heap_flags=(-Xms64m -XX:NewSize=40m -XX:MaxNewSize=40m -XX:SurvivorRatio=6 -XX:TargetSurvivorRatio=90
-    -XX:MaxRAMPercentage=33.4 -XX:+UseCompressedOops -XX:MaxHeapFreeRatio=50 -XX:-ShrinkHeapInSteps)
-  node_flags+=("${heap_flags[@]}" -XX:MinRAMPercentage=30 -Dkvorum.heap-growth=64)
+  heap_flags=(-XX:MaxRAMPercentage=33.4 -XX:+UseCompressedOops)
+  node_flags+=("${heap_flags[@]}" -Xms64m -XX:NewSize=40m -XX:MaxNewSize=40m -XX:SurvivorRatio=6 -XX:TargetSurvivorRatio=90
+    -XX:MinRAMPercentage=30 -Dkvorum.heap-growth=64 -XX:MaxHeapFreeRatio=50 -XX:-ShrinkHeapInSteps)
   ctl_flags+=("${heap_flags[@]}")
 fi
 # glibc keeps the memory that RocksDB has freed until it is trimmed.
