@@ -137,18 +137,9 @@ jobs:
         env:
           TOKEN: ${{ github.token }}
         run: |
-          version=${GITHUB_REF_NAME#v}
-          mkdir target/images
-          for name in {store,operator}-{amd64,arm64}; do
-            mv "target/release/${name%-*}-$version-${name#*-}.oci.tar" "target/images/$name.tar"
-          done
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
           helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
-          ./kvorum images --no-build --push ghcr.io/kvorum | grep @sha256: >target/pushed
-          for chart in kvorum kvorum-cluster; do
-            digest=$(helm push "target/release/$chart-$version.tgz" oci://ghcr.io/kvorum/charts 2>&1 | tee /dev/stderr | sed -n 's/^Digest: //p')
-            echo "ghcr.io/kvorum/charts/$chart:$version@$digest" >>target/pushed
-          done
+          ./kvorum release --no-build --push ghcr.io/kvorum | tee target/pushed
           echo "pushed=$(paste -sd ' ' target/pushed)" >>"$GITHUB_OUTPUT"
 
   # The only job with the workflow's identity. It installs cosign and nothing else.

@@ -6,22 +6,33 @@ PROJECT_URL=https://github.com/kvorum/kvorum
 
 release_usage() {
   cat <<'TEXT'
-Usage: ./kvorum release [--arm64-images DIRECTORY] [--check]
+Usage: ./kvorum release [--arm64-images DIRECTORY] [--push REGISTRY/PREFIX [--insecure] [--no-build]] [--check]
 
-Builds a release in target/release, with SBOMs and checksums. It does not sign or publish anything.
+Builds a release in target/release, with SBOMs and checksums. It does not sign anything.
 It needs an amd64 machine and a clean Git tree. See docs/develop/releasing.md.
 
   --arm64-images DIRECTORY  use the images that `./kvorum images` built on an arm64 machine; they have AOT caches
-  --check                only check the Git tree and the versions
+  --push REGISTRY/PREFIX    also push the images to REGISTRY/PREFIX, and the charts to REGISTRY/PREFIX/charts
+  --insecure                allow a registry with plain HTTP or an untrusted certificate
+  --no-build                push the release that is in target/release
+  --check                   only check the Git tree and the versions
 TEXT
 }
 
 release() {
-  local arm64_images='' check='' version out=$root/target/release work=$root/target/release.work
+  local arm64_images='' prefix='' insecure='' no_build='' check='' version out=$root/target/release work=$root/target/release.work
   while [ $# -gt 0 ]; do
     case $1 in
       -h | --help) release_usage; return ;;
       --check) check=yes ;;
+      --insecure) insecure=yes ;;
+      --no-build) no_build=yes ;;
+      --push)
+        [[ ${2:-} =~ ^[a-zA-Z0-9][a-zA-Z0-9.:-]*(/[a-z0-9._-]+)+/?$ ]] \
+          || fail '--push takes a registry and a prefix, such as registry.example.org/kvorum'
+        prefix=${2%/}
+        shift
+        ;;
       --arm64-images)
         [ $# -ge 2 ] || fail "$1 needs a value"
         arm64_images=$2
@@ -31,11 +42,17 @@ release() {
     esac
     shift
   done
+  [[ -n $prefix || -z $insecure$no_build ]] || fail '--insecure and --no-build need --push'
   version=$(sed -n 's,^  <version>\(.*\)</version>$,\1,p' "$root/pom.xml")
   need git
   check_tree
   check_versions
   [ -z "$check" ] || { printf 'kvorum: %s can be released\n' "$version"; return; }
+  [ -n "$no_build" ] || build_release
+  [ -z "$prefix" ] || push_release
+}
+
+build_release() {
   check_machine
   find_jdk
 
@@ -214,14 +231,14 @@ release_manifests() {
 
 # Runs Maven, and shows its output only when it fails.
 quiet_maven() {
-  maven "$@" >"$work/maven.log" 2>&1 || { tail -n 40 "$work/maven.log" >&2; fail "Maven failed; its output is in $work/maven.log"; }
+  maven -T 1C "$@" >"$work/maven.log" 2>&1 || { tail -n 40 "$work/maven.log" >&2; fail "Maven failed; its output is in $work/maven.log"; }
 }
 
 # The module of the Debian package depends on the jars of the store's image, and the plugin's module on those of the operator's.
 release_sboms() {
   step 'the SBOMs'
-  quiet_maven -Dquick -pl packaging/deb,operator/plugin -am compile "$CYCLONEDX:makeBom" -Dcyclonedx.skipNotDeployed=false \
-    -DoutputFormat=json -DprojectType=application -DincludeProvidedScope=false
+  quiet_maven -Dquick -Dmaven.test.skip -pl packaging/deb,operator/plugin -am package "$CYCLONEDX:makeBom" \
+    -Dcyclonedx.skipNotDeployed=false -DoutputFormat=json -DprojectType=application -DincludeProvidedScope=false
   "$root/packaging/release/sbom.sh" store "$root/packaging/deb/target/bom.json" "$work"/store-*/files >"$out/store-$version.cdx.json"
   "$root/packaging/release/sbom.sh" operator "$root/operator/plugin/target/bom.json" "$work"/operator-*/files \
     >"$out/operator-$version.cdx.json"
@@ -241,4 +258,37 @@ release_checksums() {
   step 'the checksums'
   (cd "$out" && sha256sum -- * >"$work/SHA256SUMS")
   mv "$work/SHA256SUMS" "$out"
+}
+
+# Prints NAME:VERSION@DIGEST for each image and chart. The release workflow signs these lines.
+push_release() {
+  (cd "$out" && sha256sum --check --strict --quiet SHA256SUMS) || fail "$out is not a complete release; build it again"
+  need helm curl
+  push_images
+  push_charts
+}
+
+push_images() {
+  local name
+  mkdir -p "$work"
+  for name in {store,operator}-{amd64,arm64}; do
+    ln -sf "$out/${name%-*}-$version-${name#*-}.oci.tar" "$work/$name.tar"
+  done
+  "$root/kvorum" images --no-build --output "$work" --push "$prefix" ${insecure:+--insecure} | grep @sha256: \
+    || fail 'cannot push the images; repeat the command with --no-build'
+  rm -rf "$work"
+}
+
+push_charts() {
+  local chart output flags=()
+  # Helm does not fall back from HTTPS to HTTP.
+  if [ -n "$insecure" ]; then
+    flags=(--insecure-skip-tls-verify)
+    curl --silent --insecure --max-time 30 --output /dev/null "https://${prefix%%/*}/v2/" || flags=(--plain-http)
+  fi
+  for chart in kvorum kvorum-cluster; do
+    output=$(helm push "$out/$chart-$version.tgz" "oci://$prefix/charts" "${flags[@]}" 2>&1) && [[ $output =~ Digest:\ (sha256:[0-9a-f]+) ]] \
+      || fail "cannot push the chart $chart: $output"$'\n''Log in with `helm registry login`, and repeat the command with --no-build.'
+    printf '%s\n' "$prefix/charts/$chart:$version@${BASH_REMATCH[1]}"
+  done
 }

@@ -67,6 +67,17 @@ final class ReleaseCheckIT {
     assertRejected(release(), "not committed", "forgotten");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "--push oci://example.org/kvorum, takes a registry and a prefix",
+    "--push --insecure, takes a registry and a prefix",
+    "--no-build, need --push",
+    "--no-build --push example.org:5000/kvorum, is not a complete release"
+  })
+  void wrongPush_isRejected(String arguments, String message) {
+    assertRejected(release(arguments.split(" ", -1)), message);
+  }
+
   private void assertRejected(Program.Result result, String... words) {
     assertThat(result.exitCode()).isOne();
     assertThat(result.errors()).contains(words);
