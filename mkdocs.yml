@@ -102,7 +102,7 @@ nav:
           - run/threat-model.md
           - run/tls.md
           - run/users.md
-          - Kubernetes permissions: run/rights.md
+          - Kubernetes permissions: run/permissions.md
           - Ports and limits: run/security.md
           - run/security-policy.md
       - Operate:

@@ -177,7 +177,7 @@ while [[ $settings =~ $off ]]; do settings=${settings/"${BASH_REMATCH[0]}"/}; do
 files='(cert|key|ca|crl|config)-file|(CERT|KEY|CA|CRL|CONFIG|PASSWORD)_FILE|(pub|priv)-key'
 [[ ! $settings =~ ($files)$is"${mount_path%/}"/|(outputs|OUTPUTS)$is([a-z]+,)*"${mount_path%/}"/[[:alnum:]_.-]+/ ]] \
   || fail "the restored directory would hide etcd's other files on $claim; move them to another volume: ${BASH_REMATCH[0]}"
-# An earlier restore may have left a second database on the claim, which would pass the rehearsal.
+# An earlier restore may have left a second database on the claim, which would pass the test restore.
 data_dir="(data-dir|ETCD_DATA_DIR)$is" end='[\"'\'' ]' rest=$settings
 while [[ $rest =~ $data_dir(/[[:alnum:]_./-]+)$end(.*) ]]; do
   rest=${BASH_REMATCH[4]}
@@ -329,7 +329,7 @@ END
   done
 }
 
-echo "1. Rehearsing, while $CLUSTER takes writes"
+echo "1. Testing a restore, while $CLUSTER takes writes"
 delete_pods
 patch_services --dry-run=server >/dev/null
 kube patch "$etcd" -p "$etcd_patch" --dry-run=server >/dev/null

@@ -202,7 +202,7 @@ finish
 begin "paths that end in a slash" mount=/certs/.token/
 DATA_DIR=/data/etcd/ finish
 
-# An earlier restore has left a database in DATA_DIR, so the rehearsal finds one.
+# An earlier restore has left a database in DATA_DIR, so the test restore finds one.
 for setting in '["--data-dir=@"]' '["--data-dir","@/"]' '{"name":"ETCD_DATA_DIR","value":"@"}' 'data-dir: @\n'; do
   begin "a former data directory, with $setting" "args='${setting/@//data/etcd-restored}'"
   run

@@ -77,8 +77,8 @@ spec:
                 properties:
                   interval:
                     default: 5m
-                    description: Time between deltas. While the revision stands still,
-                      it is at least an hour.
+                    description: Time between deltas. While the revision does not
+                      change, it is at least an hour.
                     format: duration
                     maxLength: 28
                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
@@ -406,8 +406,8 @@ spec:
                     type: string
                   timelines:
                     description: The timelines to give up, each as TIMELINE/SEQUENCE/REVISION
-                      of its last backup. Restores pass them over, and retention deletes
-                      their backups. A later backup voids the entry.
+                      of its last backup. Restores skip them, and retention deletes
+                      their backups. A later backup invalidates the entry.
                     items:
                       pattern: ^[0-9a-f]{1,16}-[1-9][0-9]{0,5}(/[0-9]{1,19}){2}$
                       type: string

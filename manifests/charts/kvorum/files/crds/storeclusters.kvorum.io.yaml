@@ -1302,7 +1302,7 @@ spec:
                 type: object
               suspendedMembers:
                 description: Voters whose Pods run with their volumes but without
-                  the store, so that you can look at the data. They are never replaced.
+                  the store, so that you can inspect the data. They are never replaced.
                   A member that the quorum needs is not suspended.
                 items:
                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$

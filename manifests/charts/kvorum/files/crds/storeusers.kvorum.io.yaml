@@ -242,7 +242,7 @@ spec:
                 type: integer
               conditions:
                 description: Ready is true when the store and the Secret match the
-                  spec, Stalled if somebody has to act, and Reconciling otherwise.
+                  spec, Stalled if manual action is needed, and Reconciling otherwise.
                 items:
                   properties:
                     lastTransitionTime:

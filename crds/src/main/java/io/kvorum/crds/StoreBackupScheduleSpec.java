@@ -94,7 +94,7 @@ public record StoreBackupScheduleSpec(
       @Required
           @Size(min = 1, max = 64)
           @JsonPropertyDescription(
-              "The timelines to give up, each as TIMELINE/SEQUENCE/REVISION of its last backup. Restores pass them over, and retention deletes their backups. A later backup voids the entry.")
+              "The timelines to give up, each as TIMELINE/SEQUENCE/REVISION of its last backup. Restores skip them, and retention deletes their backups. A later backup invalidates the entry.")
           List<@Pattern(Api.TIMELINE_END) String> timelines,
       @Required
           @Size(max = 23)
@@ -113,7 +113,7 @@ public record StoreBackupScheduleSpec(
           @Size(max = 28)
           @ValidationRule(value = "self >= duration('10s')", message = "must be at least 10s")
           @JsonPropertyDescription(
-              "Time between deltas. While the revision stands still, it is at least an hour.")
+              "Time between deltas. While the revision does not change, it is at least an hour.")
           String interval,
       @Default("1Gi")
           @JsonPropertyDescription("How much compacted history the members keep until it is saved.")

@@ -107,7 +107,7 @@ public record StoreClusterSpec(
     @Size(max = 16)
         @JsonDeserialize(as = LinkedHashSet.class)
         @JsonPropertyDescription(
-            "Voters whose Pods run with their volumes but without the store, so that you can look at the data. They are never replaced. A member that the quorum needs is not suspended.")
+            "Voters whose Pods run with their volumes but without the store, so that you can inspect the data. They are never replaced. A member that the quorum needs is not suspended.")
         @Nullable Set<@Pattern(Api.OBJECT_NAME) String> suspendedMembers,
     @Size(max = 16)
         @Pattern(Api.CLUSTER_ID)

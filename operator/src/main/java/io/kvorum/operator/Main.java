@@ -203,7 +203,7 @@ public final class Main {
     operator.register(reconciler, overrider -> configure(overrider, options));
     operator.register(
         new OperationReconciler(guard.client()), overrider -> configure(overrider, options));
-    var turns = new NamespaceExecutor();
+    var executor = new NamespaceExecutor();
     // The SDK takes a controller's executor from the service that has made its configuration.
     var users =
         ControllerConfigurationOverrider.override(
@@ -211,8 +211,8 @@ public final class Main {
                     overrider
                         .withKubernetesClient(client)
                         .withCacheSyncTimeout(SYNC_LIMIT)
-                        .withMetrics(new AggregatedMetrics(List.of(metrics, turns)))
-                        .withExecutorService(turns))
+                        .withMetrics(new AggregatedMetrics(List.of(metrics, executor)))
+                        .withExecutorService(executor))
                 .getConfigurationFor(reconciler.users()));
     configure(users, options);
     operator.register(reconciler.users(), users.build());

@@ -60,7 +60,7 @@ public final class StartupChecks {
                   Stream.of(StoreBackup.class, StoreBackupSchedule.class, Job.class))
               .toList());
       if (options.electLeader()) {
-        checkRights(options.leaseNamespace(), toLead());
+        checkPermissions(options.leaseNamespace(), toLead());
       }
     } catch (KubernetesClientException e) {
       throw new Missing(
@@ -74,7 +74,7 @@ public final class StartupChecks {
     checkDefinitions(types);
     for (String namespace : namespaces()) {
       try {
-        checkRights(namespace, toWatch(types));
+        checkPermissions(namespace, toWatch(types));
       } catch (Missing e) {
         // A deleted namespace takes its Role with it. The others still need their repairs.
         if (namespaces().size() == 1) {
@@ -157,7 +157,8 @@ public final class StartupChecks {
         .withResource(HasMetadata.getPlural(type));
   }
 
-  private void checkRights(String namespace, List<ResourceAttributes> permissions) throws Missing {
+  private void checkPermissions(String namespace, List<ResourceAttributes> permissions)
+      throws Missing {
     String missing =
         permissions.stream()
             .filter(right -> !isGranted(right.edit().withNamespace(namespace).build()))

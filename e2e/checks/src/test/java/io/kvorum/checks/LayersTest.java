@@ -90,7 +90,7 @@ final class LayersTest {
           "ClusterDirectory");
 
   @Test
-  void httpRoutes_cannotBypassTheAccountOfMemory() {
+  void httpRoutes_cannotBypassTheMemoryPool() {
     classes()
         .that()
         .implement("io.kvorum.node.transport.http.HttpRequestHandler")

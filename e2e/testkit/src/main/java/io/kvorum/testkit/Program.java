@@ -127,7 +127,7 @@ public final class Program implements AutoCloseable {
 
     /// Gives etcdctl or `kvorum ctl` timeouts that are long enough for a loaded machine. Use it for
     /// calls that must succeed. Do not combine it with the timeout flags.
-    public Launch patient() {
+    public Launch withLongTimeouts() {
       return environment("ETCDCTL_COMMAND_TIMEOUT", "100s")
           .environment("ETCDCTL_DIAL_TIMEOUT", "100s");
     }

@@ -35,7 +35,7 @@ final class FolderListing {
 
   /// @param key the first key of the `others` that have no row of their own
   /// @param writes the versions of the keys since they were created
-  /// @param read how many of the keys were read; the other figures are scaled from those
+  /// @param read how many of the keys were read; the other statistics are scaled from those
   record Usage(
       ByteString key,
       boolean folder,

@@ -97,7 +97,7 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
         .observe(
             edited,
             settings,
-            new Observer.Surroundings(
+            new Observer.Environment(
                 CertificateObserver.bySpec(settings, all(Pod.class)), Map.of()))
         .observed();
   }

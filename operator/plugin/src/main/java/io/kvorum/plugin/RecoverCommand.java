@@ -26,7 +26,7 @@ final class RecoverCommand extends OperationCommand {
 
   private static final Duration INSPECTION_LIMIT = Duration.ofMinutes(2);
 
-  /// The flags that turn the look into a recovery.
+  /// The flags that turn the inspection into a recovery.
   static final class Choice {
 
     @Option(

@@ -89,7 +89,7 @@ final class SurvivorSurvey {
       unreadable(member, "its volume is being deleted");
       return;
     }
-    String name = member + "-look-" + UUID.randomUUID().toString().substring(0, 5);
+    String name = member + "-scan-" + UUID.randomUUID().toString().substring(0, 5);
     Job job = new VolumeJobs(api.client(), settings).inspect(member).build(cluster, name);
     job.getSpec().setActiveDeadlineSeconds(limit.toSeconds() + TTL_SECONDS);
     job.getSpec().setTtlSecondsAfterFinished(TTL_SECONDS);

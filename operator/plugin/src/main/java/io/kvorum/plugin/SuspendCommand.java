@@ -52,7 +52,7 @@ abstract class SuspendCommand implements Runnable {
     public void run() {
       edit(this::add);
       out.println(
-          "%s will be suspended. Once its new Pod runs, look with: kubectl exec %1$s -n %s -- ctl inspect --data-dir /var/lib/kvorum/data"
+          "%s will be suspended. Once its new Pod runs, inspect it with: kubectl exec %1$s -n %s -- ctl inspect --data-dir /var/lib/kvorum/data"
               .formatted(member, api.namespace()));
     }
 

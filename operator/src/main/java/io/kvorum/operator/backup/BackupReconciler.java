@@ -69,8 +69,8 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
   private final BackupObjects objects;
   private final JobProgress progress;
 
-  /// Held from the look at the queue until the start is saved, so that two cannot start together.
-  /// Each namespace has its own, because its admission webhooks may be slow.
+  /// Held from reading the queue until the start is saved, so that two cannot start together. Each
+  /// namespace has its own, because its admission webhooks may be slow.
   private final Interner<String> queues = Interners.newWeakInterner();
 
   public BackupReconciler(

@@ -147,11 +147,11 @@ final class BackupRules {
                   : "expand PersistentVolumeClaim " + destination.volume().claimName();
           case NO_SUCH_BUCKET, DESTINATION_UNAVAILABLE -> "check spec.destination";
           case DESTINATION_IN_USE ->
-              "if that owner is gone for good, set spec.existingBackups to Adopt in the schedule";
+              "if that owner is permanently gone, set spec.existingBackups to Adopt in the schedule";
           case STORE_REJECTED, STORE_UNAVAILABLE ->
               "run kubectl kvorum status %s -n %s"
                   .formatted(cluster(backup), backup.getMetadata().getNamespace());
-          case DISK_FULL -> "give the Job more room with spec.job.workVolume";
+          case DISK_FULL -> "give the Job more space with spec.job.workVolume";
           case DEADLINE_EXCEEDED ->
               before
                   .filter(each -> each.reason() == Reason.JOB_CANNOT_START)

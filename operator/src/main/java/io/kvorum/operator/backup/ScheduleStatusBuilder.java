@@ -190,7 +190,8 @@ public final class ScheduleStatusBuilder {
     } else if (!observed.source().hasDeltas()) {
       broken =
           new Finding(
-              Reason.NO_DELTAS, "upstream etcd cannot give deltas, so only full backups are made");
+              Reason.NO_DELTAS,
+              "upstream etcd does not support deltas, so only full backups are made");
     } else if (coverage.newest() == null) {
       broken = new Finding(Reason.NO_BACKUP, "deltas begin after the first full backup");
     } else if (gap != null) {

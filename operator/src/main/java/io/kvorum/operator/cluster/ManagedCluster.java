@@ -256,7 +256,7 @@ final class ManagedCluster implements AutoCloseable {
         observer.observe(
             cluster,
             settings,
-            new Observer.Surroundings(found, rejections.at(shared.clock().instant())));
+            new Observer.Environment(found, rejections.at(shared.clock().instant())));
     // A volume that has grown meanwhile would make the cluster look ready with its former quota.
     return observer.smallestVolumeBytes(settings) == volumeBytes ? view : observe(cluster);
   }

@@ -100,14 +100,14 @@ public final class Observer {
   /// What the caller has found out itself.
   ///
   /// @param rejected the steps that Kubernetes recently rejected
-  public record Surroundings(CertificateState certificates, Map<Step, String> rejected) {}
+  public record Environment(CertificateState certificates, Map<Step, String> rejected) {}
 
   /// The record in a StoreState. A new cluster has none yet.
   public static ClusterRecord clusterRecord(@Nullable StoreState state, String uid) {
     return StoreStates.read(state, uid, ClusterRecord.class).orElse(ClusterRecord.NONE);
   }
 
-  public ClusterView observe(StoreCluster cluster, ClusterSettings settings, Surroundings around) {
+  public ClusterView observe(StoreCluster cluster, ClusterSettings settings, Environment around) {
     Naming naming = settings.naming();
     StoreState state =
         caches.get(StoreState.class, naming.namespace(), naming.cluster()).orElse(null);

@@ -25,7 +25,8 @@ public final class FailureDetector {
   /// A successor that becomes degraded within this time shows that replacing does not help.
   private static final Duration RELAPSE = Duration.ofDays(1);
 
-  /// A sound member shows these while it fetches a snapshot. Its successor would need the same one.
+  /// A healthy member shows these while it fetches a snapshot. Its successor would need the same
+  /// one.
   private static final Set<Reason> SIGNS_OF_LAG =
       Set.of(Reason.NOT_RESPONDING, Reason.NO_LEADER, Reason.MEMBER_DEGRADED);
 
@@ -317,7 +318,7 @@ public final class FailureDetector {
       return needsOwner(
           Reason.DAMAGED,
           why,
-          "too few sound copies remain for a quorum; "
+          "too few intact copies remain for a quorum; "
               + revert
               + (lost < spread.voters().size()
                   ? "run " + s.naming().kubectl("kvorum recover", s.naming().cluster())

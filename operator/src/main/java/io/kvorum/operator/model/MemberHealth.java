@@ -21,7 +21,7 @@ public sealed interface MemberHealth {
       String clusterId,
       String degradation)
       implements MemberHealth {
-    /// A member that reports no figures and no alarm.
+    /// A member that reports no statistics and no alarm.
     public Up(String memberId, String leaderId, boolean learner) {
       this(memberId, leaderId, learner, SpaceUsage.UNKNOWN, List.of(), "", "", "");
     }

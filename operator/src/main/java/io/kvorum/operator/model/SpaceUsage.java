@@ -1,6 +1,6 @@
 package io.kvorum.operator.model;
 
-/// How much space a member uses and has. A figure that is unknown is 0.
+/// How much space a member uses and has. A value that is unknown is 0.
 ///
 /// @param databaseBytes what counts against the quota
 /// @param liveBytes what would remain without any history. Upstream etcd can only tell what would
@@ -21,7 +21,7 @@ public record SpaceUsage(
     boolean defragmented) {
   public static final SpaceUsage UNKNOWN = new SpaceUsage(0, 0, 0, 0);
 
-  /// The figures that a member reports itself.
+  /// The statistics that a member reports itself.
   public SpaceUsage(long databaseBytes, long liveBytes, long diskFreeBytes, long diskTotalBytes) {
     this(databaseBytes, liveBytes, diskFreeBytes, diskTotalBytes, 0, 0, false);
   }

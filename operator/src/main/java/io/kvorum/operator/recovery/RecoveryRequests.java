@@ -150,7 +150,7 @@ public final class RecoveryRequests {
   }
 
   /// Why the recovery must not begin yet. Members that are starting may bring the quorum back, and
-  /// then nothing is lost. Otherwise they soon show their trouble.
+  /// then nothing is lost. Otherwise they soon show their problem.
   private static Optional<String> delay(Situation s, OperationRequest request) {
     if (request.type() == OperationType.RESTORE) {
       return Optional.of(

@@ -39,7 +39,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The Jobs that work on members' volumes: a restore, a recovery, and a look at a survivor.
+/// The Jobs that work on members' volumes: a restore, a recovery, and an inspection of a survivor.
 public final class VolumeJobs {
 
   /// More revisions than a cluster writes in a week, so that no lost revision is used again.

@@ -250,7 +250,7 @@ final class CutOverRules {
     String need =
         cutOver.fences()
             ? "a fence needs two agents; "
-            : "nobody can ask the source; if it is shut down, add SplitBrain to cutOver.accept; ";
+            : "the source cannot be queried; if it is shut down, add SplitBrain to cutOver.accept; ";
     return Optional.of(
         AgentPodRules.obstacle(s)
             .or(() ->

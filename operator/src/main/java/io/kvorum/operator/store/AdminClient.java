@@ -258,13 +258,13 @@ public final class AdminClient implements AutoCloseable {
         response.getLeader() == 0 ? "" : hex(response.getLeader()),
         response.getIsLearner(),
         Objects.requireNonNullElse(trailers.get(PRODUCT_VERSION), response.getVersion()),
-        (int) figure(trailers, FEATURE_LEVEL, 0),
-        (int) figure(trailers, THROTTLING, 0),
+        (int) longTrailer(trailers, FEATURE_LEVEL, 0),
+        (int) longTrailer(trailers, THROTTLING, 0),
         new SpaceUsage(
             response.getDbSize(),
-            figure(trailers, LIVE_BYTES, response.getDbSizeInUse()),
-            figure(trailers, DISK_FREE_BYTES, 0),
-            figure(trailers, DISK_TOTAL_BYTES, 0)),
+            longTrailer(trailers, LIVE_BYTES, response.getDbSizeInUse()),
+            longTrailer(trailers, DISK_FREE_BYTES, 0),
+            longTrailer(trailers, DISK_TOTAL_BYTES, 0)),
         response.getErrorsList().stream()
             .flatMap(error -> alarm(error, trailers).stream())
             .toList(),
@@ -310,7 +310,7 @@ public final class AdminClient implements AutoCloseable {
     return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
   }
 
-  private static long figure(Metadata trailers, Metadata.Key<String> key, long otherwise) {
+  private static long longTrailer(Metadata trailers, Metadata.Key<String> key, long otherwise) {
     String text = trailers.get(key);
     return text != null && text.matches("[0-9]{1,18}") ? Long.parseLong(text) : otherwise;
   }

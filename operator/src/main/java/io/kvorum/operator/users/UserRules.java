@@ -124,7 +124,7 @@ public final class UserRules {
     if (obstacle.isPresent()) {
       return revokeDespiteObstacle(now).orElse(new AccountStep.Report(obstacle.get(), false));
     }
-    Verdict verdict = judge();
+    Verdict verdict = evaluate();
     return next(verdict, credentials, now)
         .orAtLeast(
             () -> store.isManaged(name) ? AccountRules.narrow(store, verdict.grant()) : List.of());
@@ -139,7 +139,7 @@ public final class UserRules {
         || !store.isManaged(name)) {
       return Optional.empty();
     }
-    List<AccountRules.Change> changes = AccountRules.narrow(store, judge().grant());
+    List<AccountRules.Change> changes = AccountRules.narrow(store, evaluate().grant());
     changes.addAll(overdue(now));
     return AccountRules.update(changes, name + " has more access than it declares");
   }
@@ -404,7 +404,7 @@ public final class UserRules {
 
   /// While a permission is invalid, the user keeps those that it has, so that a mistake stops no
   /// application. Restored ones may have been revoked, and are not kept.
-  Verdict judge() {
+  Verdict evaluate() {
     StoreUserSpec spec = user.getSpec();
     var granted = new LinkedHashMap<Permission, Permission>();
     List<StoreUserSpec.KeyPermission> asked =

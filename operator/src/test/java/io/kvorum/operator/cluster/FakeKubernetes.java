@@ -154,7 +154,7 @@ final class FakeKubernetes {
     }
   }
 
-  /// Why the API rejected a write: it judges objects, and would say the same again.
+  /// Why the API rejected a write: it validates objects, and would say the same again.
   static final class Forbidden extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

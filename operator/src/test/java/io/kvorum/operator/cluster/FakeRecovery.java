@@ -363,7 +363,7 @@ final class FakeRecovery {
           .as("the data of the new cluster")
           .isEqualTo(committed.inPlace() ? BACKUP : committed.survivor());
       clusterId = Objects.requireNonNull(next.clusterId());
-      volume.identity = world.store.formAnew(committed.peerUrl());
+      volume.identity = world.store.formAgain(committed.peerUrl());
     }
   }
 

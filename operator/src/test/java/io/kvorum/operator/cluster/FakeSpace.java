@@ -133,7 +133,7 @@ final class FakeSpace {
   }
 
   /// Checks a defragmentation at the moment when it is decided.
-  void judge(Step.Defragment step) {
+  void verify(Step.Defragment step) {
     assertThat(world.silentVoters()).as("all voters serve before %s", step).isZero();
     if (step.id().equals(world.store.leader())) {
       assertThat(world.store.voters())

@@ -59,7 +59,7 @@ final class FakeStore {
   }
 
   /// A recovery: a new cluster of one member takes the place of this one. Returns that member's ID.
-  String formAnew(String url) {
+  String formAgain(String url) {
     list.values().forEach(entry -> former.add(entry.id()));
     list.clear();
     alarms.clear();

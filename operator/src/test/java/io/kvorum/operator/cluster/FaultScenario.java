@@ -99,7 +99,7 @@ final class FaultScenario {
   }
 
   /// Makes the run cheap: a third of the passes have as many faults, quiet times pass in long
-  /// steps, and the status is judged at every tenth pass or so.
+  /// steps, and the status is checked at every tenth pass or so.
   void hurry() {
     hurries = true;
   }
@@ -366,7 +366,7 @@ final class FaultScenario {
     for (int pass = 0; pass < CALM_PASSES; pass++) {
       ObservedState observed = world.observe();
       Step step = planner.apply(world.desired, observed);
-      judge(observed, step);
+      verify(observed, step);
       discardDamaged();
       last = step;
       boolean rejected = !perform(step, world.kubernetes.stateVersion);
@@ -382,10 +382,10 @@ final class FaultScenario {
             .formatted(world.now, last, world.store.entries(), world.observe()));
   }
 
-  private void judge(ObservedState observed, Step step) {
+  private void verify(ObservedState observed, Step step) {
     // The status of a cluster that wakes follows from the one before.
     if (!hurries || random.nextInt(10) == 0 || world.desired.replicas() == 0) {
-      status.judge(observed, step);
+      status.verify(observed, step);
     } else {
       world.checkRepairs(observed, step);
     }
@@ -437,7 +437,7 @@ final class FaultScenario {
         random.nextInt(20) == 0 ? withoutList(seen.observed()) : seen.observed();
     Step step = planner.apply(world.desired, observed);
     if (observed.equals(fresh)) {
-      judge(fresh, step);
+      verify(fresh, step);
     } else {
       world.missRecoveries();
     }
@@ -483,7 +483,7 @@ final class FaultScenario {
       // The second observation is that of an ordinary pass.
       return;
     }
-    status.judgeAbsence(emptied, step);
+    status.verifyAbsence(emptied, step);
     perform(step, world.kubernetes.stateVersion);
   }
 

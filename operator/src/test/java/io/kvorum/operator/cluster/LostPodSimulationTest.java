@@ -260,7 +260,7 @@ final class LostPodSimulationTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void voterThatIsAwayAtTheEndOfAMove_keepsItsCopy(boolean isDrained) {
+  void voterThatIsDownAtTheEndOfAMove_keepsItsCopy(boolean isDrained) {
     var run = new Run(Clients.TLS, true);
     run.promoteSuccessorOfSlow("demo-3");
     if (isDrained) {
@@ -277,7 +277,7 @@ final class LostPodSimulationTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void voterThatIsAwayAtTheEndOfAMove_doesNotLeaveTheQuorumToTheDegradedOne(boolean isDrained) {
+  void voterThatIsDownAtTheEndOfAMove_doesNotLeaveTheQuorumToTheDegradedOne(boolean isDrained) {
     var run = new Run(Clients.TLS, true);
     run.promoteSuccessorOfSlow("demo-3");
     FakeKubernetes.Volume degraded = run.volume("demo-3");

@@ -123,7 +123,7 @@ final class ObserverTest {
       return observer.observe(
           Demo.cluster(""),
           Demo.settings(""),
-          new Observer.Surroundings(CertificateState.NONE, Map.of()));
+          new Observer.Environment(CertificateState.NONE, Map.of()));
     }
   }
 
@@ -359,7 +359,7 @@ final class ObserverTest {
   }
 
   @Test
-  void secretThatMayNotBeRead_makesItsMemberSilent_andStopsNoLook() {
+  void secretThatMayNotBeRead_makesItsMemberSilent_andStopsNoObservation() {
     cached.add(recordOf(Demo.UID));
     Pod pod = Demo.pod(Demo.settings(Demo.CLIENT_TLS));
     pod.setStatus(new PodStatusBuilder().withPodIP("127.0.0.1").build());

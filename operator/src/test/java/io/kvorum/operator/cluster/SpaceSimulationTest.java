@@ -120,7 +120,7 @@ final class SpaceSimulationTest {
           mistake.apply(
               new Situation(desired, observed), PlannerSimulationTest.sound(desired, observed));
       if (step instanceof Step.Defragment defragment) {
-        space.judge(defragment);
+        space.verify(defragment);
       }
       return step;
     }

@@ -50,8 +50,8 @@ final class StatusChecker {
     this.reported = reported;
   }
 
-  /// Makes the status of a look that is fresh. Troubles may wait for the book-keeping before them.
-  void judge(ObservedState observed, Step step) {
+  /// Makes the status of a fresh observation. Problems may wait for the book-keeping before them.
+  void verify(ObservedState observed, Step step) {
     world.checkRepairs(observed, step);
     report(observed, new Decision(step, List.of()));
     require(!is("Available") || world.hasQuorum(), "Available without a quorum");
@@ -74,10 +74,10 @@ final class StatusChecker {
         time != null
             && Duration.between(time, observed.now()).abs().compareTo(StatusBuilder.HEARTBEAT) < 0,
         "the status does not show its age");
-    judgeTolerance();
-    judgeCause(observed);
+    verifyTolerance();
+    verifyCause(observed);
     if (noHelp) {
-      judgePromises(step);
+      verifyPromises(step);
     }
     boolean recovers = observed.clusterRecord().origin().recovery() != null;
     if (step instanceof Step.Wait && !recovers && world.desired.replicas() > 0 && !is("Degraded")) {
@@ -91,7 +91,7 @@ final class StatusChecker {
   }
 
   /// Makes the status of an observation that lacks objects. It must bring no false news.
-  void judgeAbsence(ObservedState observed, Step step) {
+  void verifyAbsence(ObservedState observed, Step step) {
     StoreClusterStatus before = saved();
     report(observed, new Decision(step, List.of()));
     require(
@@ -112,7 +112,7 @@ final class StatusChecker {
     return cluster.getStatus();
   }
 
-  private void judgeTolerance() {
+  private void verifyTolerance() {
     FakeKubernetes kubernetes = world.kubernetes;
     if (Objects.requireNonNullElse(cluster.getStatus().failuresTolerated(), 0) > 0) {
       for (int node = 0; node < kubernetes.nodes; node++) {
@@ -127,8 +127,8 @@ final class StatusChecker {
     }
   }
 
-  /// The reason for a member's trouble is true, and the commands in its message would work.
-  private void judgeCause(ObservedState observed) {
+  /// The reason for a member's problem is true, and the commands in its message would work.
+  private void verifyCause(ObservedState observed) {
     Finding finding =
         ConditionList.ifTrue(cluster.getStatus().conditions(), ConditionType.DEGRADED).orElse(null);
     ObservedMember member =
@@ -170,7 +170,7 @@ final class StatusChecker {
   }
 
   /// A member that is down is replaced neither before the time in the status nor long after it.
-  private void judgePromises(Step step) {
+  private void verifyPromises(Step step) {
     require(!is("Stalled"), "a person is called although the operator copes");
     for (MemberStatus member : Objects.requireNonNull(cluster.getStatus().members())) {
       Instant now = world.now.plus(world.skew);

@@ -344,7 +344,7 @@ public final class StepExecutorTest {
   }
 
   @Test
-  void podThatWasMadeAnewMeanwhile_isLeftAlone() {
+  void podThatWasRecreatedMeanwhile_isLeftAlone() {
 
     server
         .expect()

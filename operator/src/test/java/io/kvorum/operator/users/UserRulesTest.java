@@ -111,7 +111,7 @@ final class UserRulesTest {
         .addRolesBuilder()
         .setName("kvorum:user:app")
         .addAllPermissions(
-            new UserRules(seen(""), user("own", "app", before)).judge().grant().permissions());
+            new UserRules(seen(""), user("own", "app", before)).evaluate().grant().permissions());
     store.addUsersBuilder().setName("app").addRoles("kvorum:user:app").addRoles("root");
     String after =
         "credentials: {rotation: 1}, permissions: [{prefix: aa}, {prefix: b}, {prefix: c, access: Read}]";
@@ -197,7 +197,7 @@ final class UserRulesTest {
                           "app",
                           "root: %s, username: root, existingUser: Adopt, permissions: [{%s}]"
                               .formatted(random.nextBoolean(), asked)))
-                  .judge()
+                  .evaluate()
                   .grant();
 
           assertThat(grant.roles()).containsOnly("kvorum:user:a/app", "kvorum:tenant:a:b");
@@ -334,7 +334,7 @@ final class UserRulesTest {
   }
 
   @Test
-  void rights_areRevoked_whileTheSecretCannotBeRead() {
+  void permissions_areRevoked_whileTheSecretCannotBeRead() {
     store.addUsersBuilder().setName("app~2").addRoles("kvorum:user:app").addRoles("root");
 
     assertThat(
@@ -345,7 +345,7 @@ final class UserRulesTest {
   }
 
   @Test
-  void passwordOfADeletedObject_neverGetsTheRightsOfItsSuccessor() {
+  void passwordOfADeletedObject_neverGetsThePermissionsOfItsSuccessor() {
     store.addRolesBuilder().setName("kvorum:user:app");
     addUsers("app");
     var rules =
@@ -370,7 +370,7 @@ final class UserRulesTest {
   }
 
   @Test
-  void certificateOfADeletedObject_ends_beforeItsSuccessorGetsRights() {
+  void certificateOfADeletedObject_ends_beforeItsSuccessorGetsPermissions() {
     store.addRolesBuilder().setName("kvorum:user:app");
     addUsers("app");
     String role = "role: \"kvorum:certificate:app:old\"";
@@ -650,7 +650,7 @@ final class UserRulesTest {
 
     assertThat(requests(next(TENANTS, user("a", "app", "")))).isNotEmpty();
     assertThat(rejection(next(TENANTS, user("a", "app", wide)))).contains("too many");
-    assertThat(new UserRules(seen(TENANTS), user("a", "u1", wide)).judge().grant().permissions())
+    assertThat(new UserRules(seen(TENANTS), user("a", "u1", wide)).evaluate().grant().permissions())
         .isEmpty();
     assertThat(requests(next(TENANTS, user("own", "app", wide)))).isNotEmpty();
 
@@ -670,7 +670,7 @@ final class UserRulesTest {
   void secondPermissionOnARange_whichUpstreamEtcdKeeps_isRevoked() {
     Grant grant =
         new UserRules(seen(""), user("own", "app", "permissions: [{prefix: a, access: Read}]"))
-            .judge()
+            .evaluate()
             .grant();
     Permission read = grant.permissions().getFirst();
     store

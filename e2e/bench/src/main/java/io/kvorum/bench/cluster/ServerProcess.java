@@ -151,9 +151,9 @@ public final class ServerProcess {
   /// which may be megabytes, for a small write. So the sizes of the write calls bound each
   /// increase. Those include sockets, so what the machine has sent to its disks bounds it too.
   public long writtenBytes() {
-    long dirtied = figure("io", "write_bytes:");
-    long bound = figure("io", "wchar:") + PAGE_BYTES * figure("io", "syscw:");
-    long sent = 1024 * figure("/proc/vmstat", "pgpgout ");
+    long dirtied = procValue("io", "write_bytes:");
+    long bound = procValue("io", "wchar:") + PAGE_BYTES * procValue("io", "syscw:");
+    long sent = 1024 * procValue("/proc/vmstat", "pgpgout ");
     writtenBytes +=
         Math.min(dirtied - dirtiedBefore, Math.min(bound - boundBefore, sent - sentBefore));
     sentBefore = sent;
@@ -163,10 +163,10 @@ public final class ServerProcess {
   }
 
   double residentMegabytes() {
-    return figure("status", "VmRSS:") / 1024.0;
+    return procValue("status", "VmRSS:") / 1024.0;
   }
 
-  private long figure(String file, String label) {
+  private long procValue(String file, String label) {
     checkAlive();
     return read(Path.of("/proc/" + process.pid()).resolve(file)).stream()
         .filter(line -> line.startsWith(label))

@@ -1,4 +1,4 @@
-/// Makes members half alive, and measures what a stock client behind a Service gets.
+/// Injects gray failures, and measures what a stock client behind a Service gets.
 @NullMarked
 package io.kvorum.bench.faults;
 

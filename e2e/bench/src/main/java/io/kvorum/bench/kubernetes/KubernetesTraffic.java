@@ -72,23 +72,23 @@ final class KubernetesTraffic {
     addWrites(
         KubernetesModel.LEASE_RENEWAL_SECONDS / nodes,
         0,
-        turn -> population.lease(turn % nodes),
+        sequence -> population.lease(sequence % nodes),
         ApiServerClient::update);
     addWrites(
         KubernetesModel.NODE_STATUS_SECONDS / nodes,
         0,
-        turn -> population.node(turn % nodes),
+        sequence -> population.node(sequence % nodes),
         ApiServerClient::update);
     addPods(KubernetesModel.POD_REPLACEMENT_SECONDS / nodes);
     // A search that steps back leaves the larger trial's Pods. Fewer lists make up for longer ones.
     addOthers(
         KubernetesModel.LIST_SECONDS / KubernetesModel.NAMESPACES * population.nodeCount() / nodes,
         "a list",
-        turn ->
-            server(turn)
+        sequence ->
+            server(sequence)
                 .list(
                     RegistryResource.PODS,
-                    RegistryResource.PODS.namespacePrefix(turn),
+                    RegistryResource.PODS.namespacePrefix(sequence),
                     KubernetesModel.PAGE_OBJECTS));
     addOthers(plan.compactionSeconds(), "a compaction", _ -> compactor.nextRound());
     flows.add(
@@ -96,7 +96,7 @@ final class KubernetesTraffic {
             KubernetesModel.PROGRESS_REQUEST_SECONDS / watches.size(),
             0,
             false,
-            (turn, _) -> watches.get((int) (turn % watches.size())).requestProgress()));
+            (sequence, _) -> watches.get((int) (sequence % watches.size())).requestProgress()));
     if (plan.restarts()) {
       // It comes once, halfway to the first compaction.
       double seconds = plan.duration().toNanos() / 1e9;
@@ -159,7 +159,7 @@ final class KubernetesTraffic {
     addOthers(
         period / KubernetesModel.READS_PER_POD,
         "a read",
-        turn -> server(turn).get(population.oldPod(turn % 2 == 0 ? podsPerStep : 0)));
+        sequence -> server(sequence).get(population.oldPod(sequence % 2 == 0 ? podsPerStep : 0)));
     addWrites(
         period / KubernetesModel.EVENTS_PER_POD,
         0,
@@ -168,12 +168,14 @@ final class KubernetesTraffic {
     addOthers(
         period / KubernetesModel.EVENTS_PER_POD,
         "an expiry",
-        turn -> population.eventLeases.expireEvent(server(turn).channel(RegistryResource.EVENTS)));
+        sequence ->
+            population.eventLeases.expireEvent(server(sequence).channel(RegistryResource.EVENTS)));
   }
 
   private void addOthers(double period, String what, LongFunction<CompletableFuture<?>> request) {
     flows.add(
-        new RequestFlow(period, 0, false, (turn, _) -> tally.follow(what, request.apply(turn))));
+        new RequestFlow(
+            period, 0, false, (sequence, _) -> tally.follow(what, request.apply(sequence))));
   }
 
   private void addWrites(
@@ -182,11 +184,11 @@ final class KubernetesTraffic {
       LongFunction<RegistryObject> objects,
       BiFunction<ApiServerClient, RegistryObject, CompletableFuture<Long>> write) {
     RequestFlow.Action action =
-        (turn, dueNanos) -> {
-          RegistryObject object = objects.apply(turn);
+        (sequence, dueNanos) -> {
+          RegistryObject object = objects.apply(sequence);
           tally.writeSent();
           if (busy.add(object)) {
-            follow(object, write.apply(server(turn), object), dueNanos);
+            follow(object, write.apply(server(sequence), object), dueNanos);
           } else {
             tally.writeFailed("the object's previous write had no answer yet");
           }
@@ -225,8 +227,9 @@ final class KubernetesTraffic {
   }
 
   /// An API server gets no requests while it restarts.
-  private ApiServerClient server(long turn) {
-    return servers.get((int) (turn % (servers.size() - (isRestarting(elapsedNanos()) ? 1 : 0))));
+  private ApiServerClient server(long sequence) {
+    return servers.get(
+        (int) (sequence % (servers.size() - (isRestarting(elapsedNanos()) ? 1 : 0))));
   }
 
   boolean watchesHaveCaughtUp() {

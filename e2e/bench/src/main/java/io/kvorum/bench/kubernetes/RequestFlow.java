@@ -9,14 +9,14 @@ final class RequestFlow {
     /// Sends the request with this number.
     ///
     /// @param dueNanos when it was due, counted from the start of the trial
-    void send(long turn, long dueNanos);
+    void send(long sequence, long dueNanos);
   }
 
   private final double periodNanos;
   private final double phase;
   private final boolean writes;
   private final Action action;
-  private long turn;
+  private long sequence;
 
   /// A flow that has sent nothing yet.
   ///
@@ -29,16 +29,16 @@ final class RequestFlow {
   }
 
   long nextDueNanos() {
-    return (long) Math.ceil((turn + phase) * periodNanos);
+    return (long) Math.ceil((sequence + phase) * periodNanos);
   }
 
   void sendNext() {
-    action.send(turn, nextDueNanos());
-    turn++;
+    action.send(sequence, nextDueNanos());
+    sequence++;
   }
 
   /// The number of writes that were due before this time, sent or not.
   long writesDue(long nanos) {
-    return writes ? Math.max(turn, (long) Math.ceil((nanos - 1) / periodNanos - phase)) : 0;
+    return writes ? Math.max(sequence, (long) Math.ceil((nanos - 1) / periodNanos - phase)) : 0;
   }
 }

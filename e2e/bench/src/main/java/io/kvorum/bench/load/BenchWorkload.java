@@ -29,6 +29,6 @@ public interface BenchWorkload {
 
   /// Sends the next request of a client.
   ///
-  /// @param turn the number of earlier requests of all clients
-  void send(int client, long turn, Reply reply);
+  /// @param sequence the number of earlier requests of all clients
+  void send(int client, long sequence, Reply reply);
 }

@@ -25,7 +25,7 @@ public final class KeepAliveWorkload implements BenchWorkload {
   }
 
   @Override
-  public void send(int client, long turn, Reply reply) {
+  public void send(int client, long sequence, Reply reply) {
     leases.get(client).renew(reply);
   }
 

@@ -137,17 +137,17 @@ public final class Load {
         finishIfLast();
         return;
       }
-      long turn = issued++;
+      long sequence = issued++;
       if (plan.rate() == 0) {
-        send(turn, System.nanoTime());
+        send(sequence, System.nanoTime());
         return;
       }
-      long turnsDue = begun + (long) (turn * 1e9 / plan.rate());
-      long wait = turnsDue - System.nanoTime();
+      long scheduledNanos = begun + (long) (sequence * 1e9 / plan.rate());
+      long wait = scheduledNanos - System.nanoTime();
       if (wait <= 0) {
-        send(turn, turnsDue);
+        send(sequence, scheduledNanos);
       } else {
-        later(() -> send(turn, turnsDue), wait);
+        later(() -> send(sequence, scheduledNanos), wait);
       }
     }
 
@@ -155,13 +155,13 @@ public final class Load {
       var _ = loop.next().schedule(action, nanos, TimeUnit.NANOSECONDS);
     }
 
-    private void send(long turn, long turnsDue) {
+    private void send(long sequence, long scheduledNanos) {
       if (stopping) {
         finishIfLast();
         return;
       }
-      due = turnsDue;
-      work.send(number, turn, this);
+      due = scheduledNanos;
+      work.send(number, sequence, this);
     }
 
     @Override

@@ -39,11 +39,11 @@ public final class UnaryWorkload implements BenchWorkload {
   }
 
   @Override
-  public void send(int client, long turn, Reply reply) {
+  public void send(int client, long sequence, Reply reply) {
     int kind = kinds.size() == 1 || random.nextDouble() < shareOfFirst ? 0 : 1;
     RequestTemplate requests = kinds.get(kind);
     LoadKeys keys = requests.keys();
-    long key = keys.sequential() ? turn % keys.space() : random.nextLong(keys.space());
+    long key = keys.sequential() ? sequence % keys.space() : random.nextLong(keys.space());
     ClientCall<byte[], Integer> call =
         connections.channel(client).newCall(requests.method(), CallOptions.DEFAULT);
     call.start(new Answer(requests, kind, key, reply), new Metadata());

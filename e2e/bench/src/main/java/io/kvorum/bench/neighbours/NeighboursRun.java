@@ -75,7 +75,7 @@ public final class NeighboursRun {
     System.out.println(
         "The quiet tenant's p99 in ms. The rule: at most three times that alone, or 50 ms.\n");
     print("flood", "requests/s", PROBES, "rule");
-    boolean held = judge("none", "", alone, alone);
+    boolean held = evaluate("none", "", alone, alone);
     for (Flood flood : floods) {
       held &= beside(flood, alone);
     }
@@ -108,7 +108,7 @@ public final class NeighboursRun {
       if (!rate.matches("[1-9][0-9]*")) {
         row.errors().add("the flood was not served");
       }
-      return judge(name, rate, row, alone);
+      return evaluate(name, rate, row, alone);
     } finally {
       process.destroyForcibly();
     }
@@ -129,7 +129,7 @@ public final class NeighboursRun {
     return row;
   }
 
-  private static boolean judge(String flood, String rate, Row row, Row alone) {
+  private static boolean evaluate(String flood, String rate, Row row, Row alone) {
     var broken = new LinkedHashSet<>(row.errors());
     for (int i = 0; i < PROBES.size(); i++) {
       if (row.millis().get(i) > Math.max(FLOOR_MILLIS, MAX_FACTOR * alone.millis().get(i))) {

@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 record ResumedWatches(Connections connections, String key, long revisionsBack)
     implements BenchWorkload {
   @Override
-  public void send(int client, long turn, Reply reply) {
+  public void send(int client, long sequence, Reply reply) {
     var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
     call(
         client,

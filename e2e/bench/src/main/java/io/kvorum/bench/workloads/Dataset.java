@@ -52,9 +52,9 @@ record Dataset(Workload workload) {
         : prefix.concat(number).concat(slice(~index, padding));
   }
 
-  /// One of the keys, at random but the same for the same turn.
-  ByteString anyKey(int turn) {
-    return key(new SplittableRandom(turn).nextInt(workload.get(KEYS)));
+  /// One of the keys, at random but the same for the same sequence number.
+  ByteString anyKey(int sequence) {
+    return key(new SplittableRandom(sequence).nextInt(workload.get(KEYS)));
   }
 
   ByteString value(int index, long version) {

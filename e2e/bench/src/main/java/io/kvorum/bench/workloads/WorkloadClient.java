@@ -155,29 +155,31 @@ final class WorkloadClient {
     int batch = workload.batch();
     calls.repeat(
         Math.ceilDiv(count, batch),
-        turn -> {
+        sequence -> {
           var txn = TxnRequest.newBuilder();
-          for (int i = turn * batch; i < Math.min(count, (turn + 1) * batch); i++) {
+          for (int i = sequence * batch; i < Math.min(count, (sequence + 1) * batch); i++) {
             operation.accept(txn, i);
           }
-          return send(turn, txn.build());
+          return send(sequence, txn.build());
         });
   }
 
   /// Sends a single operation without its transaction.
-  private CompletableFuture<Long> send(int turn, TxnRequest txn) {
+  private CompletableFuture<Long> send(int sequence, TxnRequest txn) {
     RequestOp first = txn.getSuccess(0);
     if (txn.getSuccessCount() > 1) {
-      return calls.call(turn, KVGrpc.getTxnMethod(), txn).thenApply(Digests::of);
+      return calls.call(sequence, KVGrpc.getTxnMethod(), txn).thenApply(Digests::of);
     } else if (first.hasRequestPut()) {
-      return calls.call(turn, KVGrpc.getPutMethod(), first.getRequestPut()).thenApply(Digests::of);
+      return calls
+          .call(sequence, KVGrpc.getPutMethod(), first.getRequestPut())
+          .thenApply(Digests::of);
     } else if (first.hasRequestRange()) {
       return calls
-          .call(turn, KVGrpc.getRangeMethod(), first.getRequestRange())
+          .call(sequence, KVGrpc.getRangeMethod(), first.getRequestRange())
           .thenApply(Digests::of);
     }
     return calls
-        .call(turn, KVGrpc.getDeleteRangeMethod(), first.getRequestDeleteRange())
+        .call(sequence, KVGrpc.getDeleteRangeMethod(), first.getRequestDeleteRange())
         .thenApply(Digests::of);
   }
 
@@ -241,16 +243,16 @@ final class WorkloadClient {
         i -> calls.call(i, KVGrpc.getRangeMethod(), request).thenApply(digest));
   }
 
-  private CompletableFuture<Long> pages(int turn, RangeRequest.Builder range, long digest) {
+  private CompletableFuture<Long> pages(int sequence, RangeRequest.Builder range, long digest) {
     return calls
-        .call(turn, KVGrpc.getRangeMethod(), range.build())
+        .call(sequence, KVGrpc.getRangeMethod(), range.build())
         .thenCompose(page -> {
           long hash = Digests.chain(digest, page.getKvsList());
           if (!page.getMore()) {
             return CompletableFuture.completedFuture(hash);
           }
           range.setKey(page.getKvsList().getLast().getKey().concat(Dataset.ZERO));
-          return pages(turn, range.setRevision(page.getHeader().getRevision()), hash);
+          return pages(sequence, range.setRevision(page.getHeader().getRevision()), hash);
         });
   }
 
@@ -285,10 +287,10 @@ final class WorkloadClient {
         });
   }
 
-  private CompletableFuture<Long> timeToLive(int turn) {
-    var request = LeaseTimeToLiveRequest.newBuilder().setID(lease(turn)).setKeys(true).build();
+  private CompletableFuture<Long> timeToLive(int sequence) {
+    var request = LeaseTimeToLiveRequest.newBuilder().setID(lease(sequence)).setKeys(true).build();
     return calls
-        .call(turn, LeaseGrpc.getLeaseTimeToLiveMethod(), request)
+        .call(sequence, LeaseGrpc.getLeaseTimeToLiveMethod(), request)
         .thenApply(answer -> answer.getKeysList().stream().mapToLong(Digests::of).sum());
   }
 

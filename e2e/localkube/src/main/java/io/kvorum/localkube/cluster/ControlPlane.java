@@ -32,7 +32,7 @@ final class ControlPlane implements AutoCloseable {
   private static final int STORE_PEER_PORT = 16_380;
 
   private static final Duration START_BOUND = Duration.ofMinutes(3);
-  private static final Duration LOOK = Duration.ofMillis(200);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
   /// The endpoint controllers are not among them, because endpoints cannot be loopback addresses.
   private static final String CONTROLLERS =
@@ -203,7 +203,7 @@ final class ControlPlane implements AutoCloseable {
       if (System.nanoTime() > end) {
         throw new IOException(name + " did not become ready; see " + log(name));
       }
-      Thread.sleep(LOOK);
+      Thread.sleep(POLL_INTERVAL);
     }
   }
 

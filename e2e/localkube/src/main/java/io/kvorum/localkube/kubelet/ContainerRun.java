@@ -216,11 +216,11 @@ final class ContainerRun {
       this.probesPerPeriod = probesPerPeriod;
     }
 
-    private boolean awaitFirstTurn() {
+    private boolean awaitInitialDelay() {
       return awaitTurn(probe.initialDelaySeconds() * 1_000L);
     }
 
-    private boolean awaitNextTurn() {
+    private boolean awaitPeriod() {
       return awaitTurn(probe.periodSeconds() * 1_000L / probesPerPeriod);
     }
 
@@ -248,7 +248,7 @@ final class ContainerRun {
     }
 
     boolean untilSuccess(Process process) {
-      for (boolean on = awaitFirstTurn(); on; on = awaitNextTurn()) {
+      for (boolean on = awaitInitialDelay(); on; on = awaitPeriod()) {
         ask();
         if (successes >= probe.successThreshold()) {
           return true;
@@ -262,7 +262,7 @@ final class ContainerRun {
     }
 
     void keepReady() {
-      for (boolean on = awaitFirstTurn(); on; on = awaitNextTurn()) {
+      for (boolean on = awaitInitialDelay(); on; on = awaitPeriod()) {
         ask();
         boolean before = ready;
         if (successes >= probe.successThreshold()) {
@@ -278,7 +278,7 @@ final class ContainerRun {
     }
 
     void keepAlive(Process process) {
-      for (boolean on = awaitFirstTurn(); on; on = awaitNextTurn()) {
+      for (boolean on = awaitInitialDelay(); on; on = awaitPeriod()) {
         ask();
         if (failures >= mostFailures()) {
           kill(process, kind + " probe failed");

@@ -134,7 +134,7 @@ final class PodWorker {
     boolean more = true;
     while (more) {
       try {
-        more = turn();
+        more = syncPod();
       } catch (RuntimeException e) {
         // The failure may come from a change in progress, so retry.
         LOG.warn("cannot sync Pod {}/{}, will retry", namespace, name, e);
@@ -144,7 +144,7 @@ final class PodWorker {
   }
 
   /// Syncs the Pod once. Returns false when the worker is finished.
-  private boolean turn() {
+  private boolean syncPod() {
     Optional<ObjectNode> pod = pod();
     if (closing) {
       stopAll(Duration.ofSeconds(DEFAULT_GRACE_SECONDS));

@@ -14,7 +14,7 @@ import java.util.function.BooleanSupplier;
 /// Prints one line for each change during start-up, with the elapsed time.
 public final class StartupProgress {
 
-  private static final Duration LOOK = Duration.ofMillis(300);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(300);
 
   private final PrintWriter out;
   private final long start = System.nanoTime();
@@ -40,7 +40,7 @@ public final class StartupProgress {
       if (holds || System.nanoTime() >= end) {
         return holds;
       }
-      Thread.sleep(LOOK);
+      Thread.sleep(POLL_INTERVAL);
     }
   }
 

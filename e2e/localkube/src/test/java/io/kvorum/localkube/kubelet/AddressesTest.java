@@ -26,7 +26,7 @@ final class AddressesTest {
   }
 
   @Test
-  void podMadeAnew_hasAnotherAddress(@TempDir Path directory) {
+  void podRecreated_hasAnotherAddress(@TempDir Path directory) {
     try (var addresses = new Addresses(directory.resolve("file"), new SplittableRandom(1))) {
       String first = addresses.ofPod(pod("a"));
       assertThat(addresses.ofPod(pod("a"))).isEqualTo(first);

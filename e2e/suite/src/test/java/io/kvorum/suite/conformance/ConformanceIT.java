@@ -117,7 +117,7 @@ final class ConformanceIT {
   @ParameterizedTest
   @MethodSource("keptSequences")
   void sequenceThatOnceFailed(Path file) throws IOException {
-    SequenceChecker.Verdict verdict = judge(SequenceStep.parseAll(Files.readString(file)), kvorum);
+    SequenceChecker.Verdict verdict = check(SequenceStep.parseAll(Files.readString(file)), kvorum);
     assertThat(verdict.unexplained()).isEmpty();
     assertThat(verdict.unanswered()).as("steps that etcd did not answer").isEmpty();
   }
@@ -157,15 +157,15 @@ final class ConformanceIT {
   }
 
   private static SequenceChecker.Verdict requireSame(List<SequenceStep> steps, Contestant ours) {
-    SequenceChecker.Verdict verdict = judge(steps, ours);
+    SequenceChecker.Verdict verdict = check(steps, ours);
     if (!verdict.unexplained().isEmpty()) {
       report(verdict.unexplained(), shrunk(steps, ours), ours);
     }
     return verdict;
   }
 
-  private static SequenceChecker.Verdict judge(List<SequenceStep> steps, Contestant ours) {
-    return new SequenceChecker(known, ConformanceIT::runOnEtcd, ours::runAndSurvive).judge(steps);
+  private static SequenceChecker.Verdict check(List<SequenceStep> steps, Contestant ours) {
+    return new SequenceChecker(known, ConformanceIT::runOnEtcd, ours::runAndSurvive).check(steps);
   }
 
   /// Replaces an etcd that stopped answering. If it lives, it may still carry out the last call.
@@ -187,7 +187,7 @@ final class ConformanceIT {
       for (int i = shortest.size() - 1; i >= 0; i--) {
         var without = new ArrayList<>(shortest);
         without.remove(i);
-        if (!judge(without, ours).unexplained().isEmpty()) {
+        if (!check(without, ours).unexplained().isEmpty()) {
           shortest = without;
           shorter = true;
         }
@@ -202,6 +202,6 @@ final class ConformanceIT {
     shortest.forEach(step -> text.append(step).append('\n'));
     fail(
         "%s%nfirst seen:%n%s%nshortest sequence:%n%s",
-        judge(shortest, ours).unexplained(), first, text);
+        check(shortest, ours).unexplained(), first, text);
   }
 }

@@ -48,7 +48,7 @@ final class SequenceChecker {
     this.kvorum = kvorum;
   }
 
-  Verdict judge(List<SequenceStep> sequence) {
+  Verdict check(List<SequenceStep> sequence) {
     var verdict = new Verdict();
     var steps = new ArrayList<>(sequence);
     while (true) {

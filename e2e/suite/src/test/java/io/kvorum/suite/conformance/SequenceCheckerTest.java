@@ -69,18 +69,18 @@ final class SequenceCheckerTest {
     }
   }
 
-  private static SequenceChecker.Verdict judge(Fake etcd, Fake kvorum, String... steps)
+  private static SequenceChecker.Verdict check(Fake etcd, Fake kvorum, String... steps)
       throws IOException {
     return new SequenceChecker(KnownDifferences.read(), etcd::run, kvorum::run)
-        .judge(SequenceStep.parseAll(String.join("\n", steps)));
+        .check(SequenceStep.parseAll(String.join("\n", steps)));
   }
 
   private static void assertCaught(Fake kvorum, String... steps) throws IOException {
-    assertThat(judge(HONEST, kvorum, steps).unexplained()).hasSize(1);
+    assertThat(check(HONEST, kvorum, steps).unexplained()).hasSize(1);
   }
 
   private static void assertExcused(Fake kvorum, String... steps) throws IOException {
-    SequenceChecker.Verdict verdict = judge(HONEST, kvorum, steps);
+    SequenceChecker.Verdict verdict = check(HONEST, kvorum, steps);
     assertThat(verdict.unexplained()).isEmpty();
     assertThat(verdict.excused()).hasSize(1);
   }
@@ -105,8 +105,8 @@ final class SequenceCheckerTest {
   void eventsOfCompactedHistory_needALaterCompaction() throws IOException {
     String watch = "watch key: \"a\" start_revision: 1";
     String compact = "KV/Compact revision: 2";
-    assertThat(judge(Fake.sending(COMPACTED), HONEST, compact, watch).unexplained()).hasSize(1);
-    assertThat(judge(Fake.sending(COMPACTED), HONEST, watch, compact).unexplained()).isEmpty();
+    assertThat(check(Fake.sending(COMPACTED), HONEST, compact, watch).unexplained()).hasSize(1);
+    assertThat(check(Fake.sending(COMPACTED), HONEST, watch, compact).unexplained()).isEmpty();
   }
 
   @Test
@@ -120,7 +120,7 @@ final class SequenceCheckerTest {
   @Test
   void excusedStep_coversNothing() throws IOException {
     var coverage = new Coverage();
-    judge(HONEST, Fake.rejecting(OPEN_ENDED, DUPLICATE), OTHER_PUT, "KV/Txn ", OPEN_ENDED)
+    check(HONEST, Fake.rejecting(OPEN_ENDED, DUPLICATE), OTHER_PUT, "KV/Txn ", OPEN_ENDED)
         .agreed()
         .forEach(coverage::add);
     assertThat(coverage.missing()).contains("TxnRequest.success").doesNotContain("PutRequest.key");
@@ -130,7 +130,7 @@ final class SequenceCheckerTest {
   void stepThatEtcdDoesNotAnswer_isCounted_andHidesNoOther() throws IOException {
     for (String silence : List.of(DIED, TIMED_OUT)) {
       SequenceChecker.Verdict verdict =
-          judge(Fake.rejecting(PUT, silence), Fake.rejecting(OTHER_PUT, DENIED), PUT, OTHER_PUT);
+          check(Fake.rejecting(PUT, silence), Fake.rejecting(OTHER_PUT, DENIED), PUT, OTHER_PUT);
       assertThat(verdict.unanswered()).containsExactly(SequenceStep.parse(PUT));
       assertThat(verdict.unexplained()).hasSize(1);
       assertCaught(Fake.rejecting(PUT, silence), WATCH, PUT, OTHER_PUT);
@@ -140,10 +140,10 @@ final class SequenceCheckerTest {
   @Test
   void manyExcuses_areTooMany() throws IOException {
     var counts = new ExemptionCounts();
-    counts.add(judge(HONEST, HONEST, PUT));
+    counts.add(check(HONEST, HONEST, PUT));
     assertThat(counts.excess()).isEmpty();
-    counts.add(judge(HONEST, Fake.rejecting(OPEN_ENDED, DUPLICATE), OPEN_ENDED));
-    counts.add(judge(Fake.rejecting(PUT, DIED), HONEST, PUT));
+    counts.add(check(HONEST, Fake.rejecting(OPEN_ENDED, DUPLICATE), OPEN_ENDED));
+    counts.add(check(Fake.rejecting(PUT, DIED), HONEST, PUT));
     assertThat(counts.excess())
         .containsExactly(
             "known differences excuse 1 of 3 steps", "etcd did not answer 1 of 3 steps");

@@ -55,14 +55,14 @@ final class DamageIT {
   @TempDir private Path directory;
 
   /// Done to the data of a member that does not run.
-  private interface Deed {
+  private interface Corruption {
     void to(Path member) throws IOException;
   }
 
   /// @param code what the member ends with
   /// @param why what its last line says has happened
   /// @param remedy what that line says to do
-  private record Row(String what, Deed deed, int code, String why, String remedy) {}
+  private record Row(String what, Corruption corruption, int code, String why, String remedy) {}
 
   /// One of each kind of file and of each code.
   private static List<Row> kinds() {
@@ -108,8 +108,8 @@ final class DamageIT {
         row("FORMAT missing", m -> Files.delete(m.resolve("FORMAT")), 67, "no FORMAT file"));
   }
 
-  private static Row row(String what, Deed deed, int code, String why) {
-    return new Row(what, deed, code, why, REPLACE);
+  private static Row row(String what, Corruption corruption, int code, String why) {
+    return new Row(what, corruption, code, why, REPLACE);
   }
 
   private static void emptyGeneration(Path member) throws IOException {
@@ -132,7 +132,7 @@ final class DamageIT {
       }
       for (Row row : rows) {
         restore(sound, data);
-        row.deed().to(data);
+        row.corruption().to(data);
         assertEnds(cluster, victim, row);
       }
       restore(sound, data);

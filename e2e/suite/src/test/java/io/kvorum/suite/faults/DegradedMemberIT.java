@@ -42,13 +42,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Clients behind a load balancer leave a member that is half alive, and nobody else is worse off.
-/// Only the nightly tests judge how long that takes.
+/// Clients behind a load balancer leave a member that is degraded, and nobody else is worse off.
+/// Only the nightly tests check how long that takes.
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("store")
 final class DegradedMemberIT {
   private static final String DRAINS_CLIENTS = "drains its clients";
-  private static final String PATIENT = "--dial-timeout=10s";
+  private static final String LONG_TIMEOUT = "--dial-timeout=10s";
   private static final LockRequest LOCK =
       LockRequest.newBuilder().setName(ByteString.copyFromUtf8("lock")).build();
 
@@ -196,7 +196,7 @@ final class DegradedMemberIT {
                       root)
                   .start();
           var renewer =
-              Program.command("etcdctl", PATIENT, only, root, "lease", "keep-alive", lease)
+              Program.command("etcdctl", LONG_TIMEOUT, only, root, "lease", "keep-alive", lease)
                   .start()) {
         renewer.awaitLine("keepalived", BOUND);
         try (Program _ = delaySyncs(degraded, "300s")) {
@@ -206,7 +206,7 @@ final class DegradedMemberIT {
           assertThat(etcdctl(leader, root, "lease", "list")).contains(lease);
           Program.Result read =
               Program.command("etcdctl", only, root, "get", "a", "--consistency=s", "-wjson")
-                  .patient()
+                  .withLongTimeouts()
                   .run(BOUND);
           assertThat(read.output())
               .as("%s%s", read.errors(), degraded.program().errors())
@@ -237,7 +237,8 @@ final class DegradedMemberIT {
       var _ = etcdctl(only, "auth", "enable");
       String lease = etcdctl(only, root, "lease", "grant", "15").split(" ", 3)[1];
       try (var renewer =
-          Program.command("etcdctl", PATIENT, only, root, "lease", "keep-alive", lease).start()) {
+          Program.command("etcdctl", LONG_TIMEOUT, only, root, "lease", "keep-alive", lease)
+              .start()) {
         renewer.awaitLine("keepalived", BOUND);
         cluster.network().blockPort(degraded.name());
         assertThat(etcdctl(leader, root, "role", "add", "missed")).contains("created");
@@ -263,7 +264,8 @@ final class DegradedMemberIT {
       var _ = etcdctl(only, "user", "add", "root:secret");
       String lease = etcdctl(only, "lease", "grant", "15").split(" ", 3)[1];
       try (var renewer =
-          Program.command("etcdctl", PATIENT, only, root, "lease", "keep-alive", lease).start()) {
+          Program.command("etcdctl", LONG_TIMEOUT, only, root, "lease", "keep-alive", lease)
+              .start()) {
         renewer.awaitLine("keepalived", BOUND);
         cluster.network().blockPort(degraded.name());
         degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
@@ -293,7 +295,7 @@ final class DegradedMemberIT {
         // The fault outlasts four rounds of sending away, and then a login's timeout.
         Pacing.pause(Duration.ofSeconds(25));
         Program.Result login =
-            Program.command("etcdctl", PATIENT, only, root, "get", "a").run(BOUND);
+            Program.command("etcdctl", LONG_TIMEOUT, only, root, "get", "a").run(BOUND);
         cluster.network().heal();
         Await.until("it is ready", BOUND, () -> page(degraded, "/readyz").startsWith("ok"));
         client.finish();
@@ -319,7 +321,7 @@ final class DegradedMemberIT {
       try (var renewer =
               Program.command(
                       "etcdctl",
-                      PATIENT,
+                      LONG_TIMEOUT,
                       only,
                       "--user=former:secret",
                       "lease",
@@ -353,8 +355,7 @@ final class DegradedMemberIT {
 
   @Test
   @Tag("nightly")
-  void formerRoot_staysOutWhenAStaleMemberLeavesTheLadder(@TempDir Path directory)
-      throws IOException {
+  void formerRoot_staysOutWhenAStaleMemberRecovers(@TempDir Path directory) throws IOException {
     try (var cluster = new FaultyCluster(directory, 3)) {
       MemberProcess degraded = cluster.start().follower();
       MemberProcess leader = cluster.leader();
@@ -410,7 +411,8 @@ final class DegradedMemberIT {
       for (int i = 0; i < 40; i++) {
         String lease = etcdctl(both, root, "lease", "grant", "12").split(" ", 3)[1];
         var renewer =
-            Program.command("etcdctl", PATIENT, both, root, "lease", "keep-alive", lease).start();
+            Program.command("etcdctl", LONG_TIMEOUT, both, root, "lease", "keep-alive", lease)
+                .start();
         closer.register(renewer::close);
         renewer.awaitLine("keepalived", BOUND);
         renewers.add(renewer);
@@ -451,7 +453,7 @@ final class DegradedMemberIT {
           var _ = etcdctl(leader, root, "role", "grant-permission", "app", "read", key);
           try (Program watch =
               Program.command(
-                      "etcdctl", PATIENT, only, "--user=app:secret", "watch", "--rev=1", key)
+                      "etcdctl", LONG_TIMEOUT, only, "--user=app:secret", "watch", "--rev=1", key)
                   .start()) {
             watch.awaitLine("visible", BOUND);
           }
@@ -472,7 +474,7 @@ final class DegradedMemberIT {
   }
 
   private static String etcdctl(String... words) {
-    return Program.command("etcdctl", PATIENT).with(words).run(BOUND).output();
+    return Program.command("etcdctl", LONG_TIMEOUT).with(words).run(BOUND).output();
   }
 
   @Test
@@ -648,7 +650,7 @@ final class DegradedMemberIT {
 
   @Test
   @Tag("nightly")
-  void lostQuorum_sendsNobodyAway_andLetsProbesWait(@TempDir Path directory) throws IOException {
+  void lostQuorum_drainsNoClient_andLetsProbesWait(@TempDir Path directory) throws IOException {
     try (var cluster = new FaultyCluster(directory, 3);
         var client = new SteadyGoClient(cluster.start().member(0).endpoint())) {
       cluster.network().isolate(cluster.member(0).name());

@@ -47,7 +47,7 @@ final class FaultInjectionIT {
     if (only != null) {
       return LongStream.of(only);
     }
-    int minutes = Integer.getInteger("suite.fire.minutes", 0);
+    int minutes = Integer.getInteger("suite.faults.minutes", 0);
     var random = new SplittableRandom();
     LongStream fresh = LongStream.generate(() -> random.nextLong(1L << 40));
     if (minutes > 0) {
@@ -90,7 +90,7 @@ final class FaultInjectionIT {
     assertThat(load.violations(cluster.endpoints())).as(load.summary()).isEmpty();
     cluster.assertEqualContent();
     System.out.printf(
-        "seed %d, %d members: %s; %s; %d s of faults, %d s of judging%n",
+        "seed %d, %d members: %s; %s; %d s of faults, %d s of checking%n",
         seed,
         cluster.size(),
         load.summary(),
@@ -112,7 +112,7 @@ final class FaultInjectionIT {
   /// off, and records those reads as linearizable.
   @Test
   @Tag("nightly")
-  void staleReads_ofAMemberThatIsCutOff_areRejectedByTheJudge() throws Exception {
+  void staleReads_ofAMemberThatIsCutOff_areRejectedByTheChecker() throws Exception {
     try (var cluster = new FaultyCluster(directory, 3).start()) {
       MemberProcess behind = cluster.follower();
       Workload load =

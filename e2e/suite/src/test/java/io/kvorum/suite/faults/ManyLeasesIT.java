@@ -81,7 +81,7 @@ final class ManyLeasesIT {
       Program.Result result =
           Program.command("etcdctl", "--endpoints=" + endpoint)
               .with(command.split(" ", -1))
-              .patient()
+              .withLongTimeouts()
               .run(BOUND);
       assertThat(result.exitCode()).as(result.errors()).isZero();
     }

@@ -67,9 +67,9 @@ final class LongStreamsIT {
     var backup = new ByteArrayOutputStream();
     for (String line : result.output().split("\n", -1)) {
       if (!line.isEmpty()) {
-        JsonNode piece = JSON.readTree(line).path("result");
-        assertThat(piece.isObject()).as(line).isTrue();
-        backup.writeBytes(piece.path("blob").binaryValue());
+        JsonNode chunk = JSON.readTree(line).path("result");
+        assertThat(chunk.isObject()).as(line).isTrue();
+        backup.writeBytes(chunk.path("blob").binaryValue());
       }
     }
     byte[] bytes = backup.toByteArray();

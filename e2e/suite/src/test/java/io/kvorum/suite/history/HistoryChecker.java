@@ -59,13 +59,14 @@ public final class HistoryChecker {
 
   /// The violations found, in plain words; empty when the history is good.
   static List<String> violations(ClientHistories testimony, List<KeyChange> record) {
-    var judge = new HistoryChecker(testimony, record);
-    judge.violations.addAll(judge.chronicle.flaws());
-    testimony.operations().forEach(judge::explain);
-    judge.explainRest();
-    testimony.operations().forEach(judge::respectRealTime);
-    judge.violations.addAll(WatchHistoryChecker.violations(testimony.watches(), judge.chronicle));
-    return judge.violations.stream().limit(SHOWN_VIOLATIONS).toList();
+    var checker = new HistoryChecker(testimony, record);
+    checker.violations.addAll(checker.chronicle.flaws());
+    testimony.operations().forEach(checker::explain);
+    checker.explainRest();
+    testimony.operations().forEach(checker::respectRealTime);
+    checker.violations.addAll(
+        WatchHistoryChecker.violations(testimony.watches(), checker.chronicle));
+    return checker.violations.stream().limit(SHOWN_VIOLATIONS).toList();
   }
 
   private void explain(RecordedOperation operation) {

@@ -86,19 +86,20 @@ final class HistoryCheckerTest {
   private static final LeaseHistory LIFE =
       new LeaseHistory(LEASE, List.of(GRANT), LeaseHistory.NEVER);
 
-  private static List<String> judged(List<RecordedOperation> operations, List<KeyChange> record) {
+  private static List<String> violationsOf(
+      List<RecordedOperation> operations, List<KeyChange> record) {
     return HistoryChecker.violations(
         new ClientHistories(operations, List.of(LIFE), List.of()), record);
   }
 
   /// The good history with one operation more.
   private static List<String> with(RecordedOperation operation) {
-    return judged(Stream.concat(GOOD.stream(), Stream.of(operation)).toList(), RECORD);
+    return violationsOf(Stream.concat(GOOD.stream(), Stream.of(operation)).toList(), RECORD);
   }
 
   /// The good history with one operation in the place of another.
   private static List<String> instead(RecordedOperation good, RecordedOperation other) {
-    return judged(GOOD.stream().map(one -> one.equals(good) ? other : one).toList(), RECORD);
+    return violationsOf(GOOD.stream().map(one -> one.equals(good) ? other : one).toList(), RECORD);
   }
 
   private static List<KeyChange> without(int index) {
@@ -109,7 +110,7 @@ final class HistoryCheckerTest {
 
   @Test
   void goodHistory_hasNoViolation() {
-    assertThat(judged(GOOD, RECORD)).isEmpty();
+    assertThat(violationsOf(GOOD, RECORD)).isEmpty();
     assertThat(with(at(LATE, Read.of("k"), new Seen(9, List.of(E), 1)))).isEmpty();
     var all = new Read(Span.below("k"), true, 3, 0);
     assertThat(with(at(LATE, all, new Seen(9, List.of(new Row("k", "b", 3, 0)), 1)))).isEmpty();
@@ -162,11 +163,11 @@ final class HistoryCheckerTest {
 
   @Test
   void lostWrite_isFound() {
-    assertThat(judged(GOOD, without(1)))
+    assertThat(violationsOf(GOOD, without(1)))
         .anyMatch(violation -> violation.startsWith("acknowledged but lost"));
     assertThat(instead(DELETE, at(40, Write.deleting(Span.of("j")), new Written(7, 1)))).isEmpty();
     assertThat(
-            judged(
+            violationsOf(
                 GOOD.stream()
                     .map(one ->
                         one.equals(DELETE)
@@ -179,8 +180,8 @@ final class HistoryCheckerTest {
 
   @Test
   void brokenTransaction_isFound() {
-    assertThat(judged(GOOD, without(3))).anyMatch(v -> v.contains("should have done"));
-    assertThat(judged(GOOD, without(4))).anyMatch(v -> v.contains("should have done"));
+    assertThat(violationsOf(GOOD, without(3))).anyMatch(v -> v.contains("should have done"));
+    assertThat(violationsOf(GOOD, without(4))).anyMatch(v -> v.contains("should have done"));
   }
 
   @Test
@@ -197,7 +198,7 @@ final class HistoryCheckerTest {
   void doubledAndInventedWrites_areFound() {
     var doubled = new ArrayList<>(RECORD);
     doubled.add(new KeyChange(11, "k", "a"));
-    assertThat(judged(GOOD, doubled)).anyMatch(v -> v.startsWith("written twice"));
+    assertThat(violationsOf(GOOD, doubled)).anyMatch(v -> v.startsWith("written twice"));
     assertThat(instead(PUT_C, TRANSACT)).anyMatch(v -> v.startsWith("nobody wrote"));
     assertThat(instead(DELETE, PUT_A)).anyMatch(v -> v.startsWith("nobody deleted"));
     var again = new ArrayList<>(RECORD);
@@ -207,7 +208,7 @@ final class HistoryCheckerTest {
         Stream.concat(
                 GOOD.stream(), Stream.of(at(LATE, Write.of(new Put("j", "h")), new Written(11, 0))))
             .toList();
-    assertThat(judged(one, again)).anyMatch(v -> v.startsWith("nobody deleted"));
+    assertThat(violationsOf(one, again)).anyMatch(v -> v.startsWith("nobody deleted"));
   }
 
   /// A client sent the call again, and its caller heard only of the second attempt.
@@ -216,7 +217,8 @@ final class HistoryCheckerTest {
     var twice = new ArrayList<>(RECORD);
     twice.add(new KeyChange(10, "j", "c"));
     RecordedOperation put = at(20, PUT_C.request(), new Written(10, 0));
-    assertThat(judged(GOOD.stream().map(one -> one.equals(PUT_C) ? put : one).toList(), twice))
+    assertThat(
+            violationsOf(GOOD.stream().map(one -> one.equals(PUT_C) ? put : one).toList(), twice))
         .anyMatch(v -> v.startsWith("written twice"));
     var ownValue = new CompareFailed(3, List.of(new Row("k", "b", 3, 0)));
     assertThat(instead(SET_B, at(10, SET_B.request(), ownValue)))
@@ -261,7 +263,7 @@ final class HistoryCheckerTest {
             HistoryChecker.violations(
                 new ClientHistories(operations, List.of(revoked), List.of()), RECORD))
         .isEmpty();
-    assertThat(judged(GOOD, without(9))).anyMatch(v -> v.contains("but its end"));
+    assertThat(violationsOf(GOOD, without(9))).anyMatch(v -> v.contains("but its end"));
   }
 
   private static WatchHistory.Delivery delivery(long revision, List<KeyChange> changes) {

@@ -17,9 +17,9 @@ final class WatchHistoryChecker {
   }
 
   static List<String> violations(List<WatchHistory> watches, ChangeLog chronicle) {
-    var judge = new WatchHistoryChecker(chronicle);
-    watches.forEach(judge::explain);
-    return judge.violations;
+    var checker = new WatchHistoryChecker(chronicle);
+    watches.forEach(checker::explain);
+    return checker.violations;
   }
 
   private void explain(WatchHistory watching) {

@@ -138,7 +138,7 @@ public final class Workload {
   }
 
   /// Call after `stop`: reads the record of changes at each member, which must be the same, and
-  /// judges by it what all clients were told.
+  /// uses it to check what all clients were told.
   public List<String> violations(List<String> members) throws Exception {
     awaitLeases(members.getFirst());
     List<KeyChange> record = record(members.getFirst());
@@ -153,7 +153,7 @@ public final class Workload {
   }
 
   /// What a client of one member may be made to believe: serializable reads there, recorded as if
-  /// they were linearizable. It must not pass the judge where the member lags.
+  /// they were linearizable. It must not pass the checker where the member lags.
   public void falsify(String member, int reads) {
     try (var client = connect.apply(member)) {
       for (int i = 0; i < reads; i++) {

@@ -47,7 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("nightly")
 final class AttackUnderLoadIT {
 
-  /// Of each of the two sieges.
+  /// Of each of the two attacks.
   private static final int SECONDS =
       Effort.wanted() == Effort.SOAK ? 1_800 : Effort.choose(15, 300);
 
@@ -157,7 +157,7 @@ final class AttackUnderLoadIT {
       for (List<String> call : CALLS) {
         Program.Result result =
             Program.command("etcdctl", "--endpoints=" + address + ":" + MemberProcess.CLIENT_PORT)
-                .patient()
+                .withLongTimeouts()
                 .with(call.toArray(String[]::new))
                 .run(BOUND);
         assertThat(result.exitCode()).as(result.errors()).isZero();
@@ -226,7 +226,7 @@ final class AttackUnderLoadIT {
         } while (attacker.isAlive());
         assertThat(attacker.awaitExit(BOUND)).as(attacker.errors()).isZero();
         long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - began);
-        assertThat(seconds).as("length of the siege").isGreaterThanOrEqualTo(SECONDS);
+        assertThat(seconds).as("length of the attack").isGreaterThanOrEqualTo(SECONDS);
         System.out.printf(
             "%s: %d attacks in %d s; a polite client was served %d times, and waited %d ms at most"
                 + " (%d before); members took %d MB before, %d at most, %d after%n",
@@ -243,7 +243,7 @@ final class AttackUnderLoadIT {
       assertEqualContent(members, clients);
       for (MemberProcess member : members) {
         assertThat(member.program().errors())
-            .as("what %s says about strangers", member.name())
+            .as("what %s says about attackers", member.name())
             .doesNotContain("\"level\":\"error\"", "Exception", "\tat ");
       }
     } finally {

@@ -425,7 +425,8 @@ final class OverloadIT {
       pod.fill(Demand.LARGE, 300, 100_000);
       pod.fill(Demand.TINY, 20_000, 1);
       var polite =
-          new Polite(pod, megabytes, System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS));
+          new WellBehavedClient(
+              pod, megabytes, System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS));
       List<Future<Void>> work =
           Stream.<Callable<Void>>of(polite::askForLittle, polite::askForMuch)
               .map(threads::submit)
@@ -460,7 +461,7 @@ final class OverloadIT {
   }
 
   /// Makes one call at a time on each of two connections. Any failure fails the test.
-  private static final class Polite {
+  private static final class WellBehavedClient {
     private static final Duration PAUSE = Duration.ofMillis(100);
 
     final Map<String, LongSummaryStatistics> waits = new ConcurrentSkipListMap<>();
@@ -469,7 +470,7 @@ final class OverloadIT {
     private final Pod pod;
     private final int megabytes;
 
-    Polite(Pod pod, int megabytes, long endNanos) {
+    WellBehavedClient(Pod pod, int megabytes, long endNanos) {
       this.pod = pod;
       this.megabytes = megabytes;
       this.endNanos = endNanos;

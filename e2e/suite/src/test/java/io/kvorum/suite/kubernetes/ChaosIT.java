@@ -122,7 +122,7 @@ final class ChaosIT {
       }
       cluster.act("a quorum hangs", 3, () -> hangQuorum(kubernetes, cluster.members()));
       System.out.println(witness.looks() + " times the status was held against a write");
-      cluster.judge();
+      cluster.checkHistory();
     }
   }
 

@@ -291,8 +291,8 @@ final class ClusterFixture implements AutoCloseable {
         () -> rows.stream().skip(rowsBefore).anyMatch(StatusRows.Row::tellsOfALoss));
   }
 
-  /// Ends the clients and judges all they saw; what they were told is what every member has.
-  void judge() throws Exception {
+  /// Ends the clients and checks all they saw; what they were told is what every member has.
+  void checkHistory() throws Exception {
     workload.stop();
     List<String> last = kubernetes.endpoints(name);
     assertThat(workload.violations(last)).as(workload.summary()).isEmpty();

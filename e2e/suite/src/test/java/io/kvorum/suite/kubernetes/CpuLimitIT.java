@@ -43,7 +43,7 @@ final class CpuLimitIT {
         awaitSettled(kubernetes, "has restarted");
         plain.act("back up", 3, () -> backUp(kubernetes, "plain"));
         plain.act("back up the other", 3, () -> backUp(kubernetes, "secure"));
-        plain.judge();
+        plain.checkHistory();
       }
     }
   }

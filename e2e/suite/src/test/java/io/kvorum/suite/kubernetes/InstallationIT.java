@@ -35,13 +35,13 @@ final class InstallationIT {
     try (var kubernetes = LocalKubernetes.start(directory.resolve("state"), "--no-operator")) {
       assertCannotStart(
           kubernetes.kubeconfig(), "these CRDs are not installed: storeclusters.kvorum.io, ");
-      installWithTheLeastRights(kubernetes);
+      installWithLeastPrivilege(kubernetes);
       reinstall(kubernetes);
       applyTwice(kubernetes);
     }
   }
 
-  private static void installWithTheLeastRights(LocalKubernetes kubernetes) throws IOException {
+  private static void installWithLeastPrivilege(LocalKubernetes kubernetes) throws IOException {
     Path kubeconfig = kubernetes.kubeconfig();
     assertThat(Chart.OPERATOR.install(kubeconfig, LEAST, "--wait"))
         .contains("no permission to read Nodes");

@@ -71,7 +71,7 @@ final class LifecycleIT {
           () -> replace(kubernetes, leader));
       assertThat(cluster.members()).doesNotContain(leader);
       cluster.act("scale 3 to 1", 1, () -> cluster.scale(1));
-      cluster.judge();
+      cluster.checkHistory();
       assertThat(kubernetes.kubectl("get", "events", "--field-selector=reason=VolumeDeleted"))
           .as("scaling in is no trouble")
           .doesNotContain(five.stream().map(name -> name + " ").toList());

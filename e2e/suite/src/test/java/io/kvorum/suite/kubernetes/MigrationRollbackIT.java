@@ -120,7 +120,7 @@ final class MigrationRollbackIT {
   private Program.Launch client(String host, String command) {
     return Program.command(command.split(" ", -1))
         .with("--endpoints=https://" + host + ":2379", "--cacert=ca.crt")
-        .patient()
+        .withLongTimeouts()
         .in(directory);
   }
 

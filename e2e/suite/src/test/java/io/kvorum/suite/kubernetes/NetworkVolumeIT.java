@@ -50,7 +50,7 @@ final class NetworkVolumeIT {
           });
 
       assertThat(cluster.members()).containsExactly("cloud-1", "cloud-2", "cloud-3");
-      cluster.judge();
+      cluster.checkHistory();
     }
   }
 }

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// One operator looks after many clusters of [FakeMembers] within the chart's memory limit. The
-/// test prints what that costs, and judges no time. `-Dclusters=N` sets how many.
+/// test prints what that costs, and asserts no time. `-Dclusters=N` sets how many.
 @Tag("kubernetes")
 @Tag("nightly")
 final class OperatorLoadIT {
@@ -73,7 +73,7 @@ final class OperatorLoadIT {
       assertThat(operatorPid(kubernetes)).isEqualTo(pid);
       String limit =
           kubernetes.podOfOperator().at("/spec/containers/0/resources/limits/memory").asText();
-      assertThat(figure(pid, "VmHWM") << 10)
+      assertThat(procValue(pid, "VmHWM") << 10)
           .isLessThan(new Quantity(limit).getNumericalAmount().longValue());
       restart(kubernetes, members, pid);
     }
@@ -155,9 +155,9 @@ final class OperatorLoadIT {
     System.out.printf(
         "the operator uses %d millicores, %d MiB (at most %d), %d threads and %.1f API requests a second%n",
         cpu(pid).minus(cpu).toMillis() / MEASUREMENT.toSeconds(),
-        figure(pid, "VmRSS") >> 10,
-        figure(pid, "VmHWM") >> 10,
-        figure(pid, "Threads"),
+        procValue(pid, "VmRSS") >> 10,
+        procValue(pid, "VmHWM") >> 10,
+        procValue(pid, "Threads"),
         (double) (requests(kubernetes) - requests) / MEASUREMENT.toSeconds());
   }
 
@@ -176,7 +176,7 @@ final class OperatorLoadIT {
     }
   }
 
-  private static long figure(long pid, String name) throws IOException {
+  private static long procValue(long pid, String name) throws IOException {
     return Files.readAllLines(Path.of("/proc/" + pid + "/status")).stream()
         .filter(line -> line.startsWith(name + ":"))
         .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))

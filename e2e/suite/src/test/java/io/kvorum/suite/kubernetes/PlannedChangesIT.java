@@ -43,7 +43,7 @@ final class PlannedChangesIT {
   }
 
   @Test
-  void cluster_isFormedRenewedScaledAndWoken_withoutTrouble() throws IOException {
+  void cluster_isFormedRenewedScaledAndWoken_withoutProblems() throws IOException {
     assertThat(calmly(PlannedChangesIT::form))
         .filteredOn(state -> is(state, "Ready"))
         .extracting(state -> state.at("/status/votingReplicas").asInt())

@@ -27,7 +27,7 @@ final class ProductionDefaultsIT {
       try (var cluster = new ClusterFixture(kubernetes, "demo", 3, Chart.CLUSTER.render("{}"))) {
         cluster.act("lose the leader", 3, () -> cluster.deletePodAndVolume(cluster.leader()));
         cluster.act("back up", 3, () -> backUp(kubernetes));
-        cluster.judge();
+        cluster.checkHistory();
         for (String member : cluster.members()) {
           assertWarmedUp(kubernetes, member);
           assertRunsAsShipped(kubernetes, member);

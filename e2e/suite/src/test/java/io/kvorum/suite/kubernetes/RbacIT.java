@@ -226,11 +226,11 @@ final class RbacIT {
     Chart.objects(Files.readString(ProjectRoot.find().resolve("manifests/rbac.yaml"))).stream()
         .filter(role -> role.at("/metadata/name").asText().startsWith("kvorum-operator"))
         .flatMap(role -> role.path("rules").valueStream())
-        .forEach(rule -> addRights(rule, permissions));
+        .forEach(rule -> addPermissions(rule, permissions));
     return permissions;
   }
 
-  private static void addRights(JsonNode rule, Set<String> permissions) {
+  private static void addPermissions(JsonNode rule, Set<String> permissions) {
     for (JsonNode verb : rule.path("verbs")) {
       for (JsonNode group : rule.path("apiGroups")) {
         for (JsonNode resource : rule.path("resources")) {

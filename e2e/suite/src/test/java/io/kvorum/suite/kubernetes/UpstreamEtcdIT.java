@@ -44,7 +44,7 @@ final class UpstreamEtcdIT {
       cluster.act("kill -9 the leader", 3, () -> cluster.killProcess(cluster.leader()));
       cluster.act("delete Pod and volume", 3, () -> cluster.deletePodAndVolume(cluster.follower()));
       cluster.act("scale 3 to 1", 1, () -> cluster.scale(1));
-      cluster.judge();
+      cluster.checkHistory();
     }
   }
 }

@@ -212,7 +212,7 @@ final class UsersIT {
         }
         assertThat(
                 Kubernetes.mustSucceed(
-                    kubernetes.plugin("ctl", "--cluster=busy", "user", "list").patient()))
+                    kubernetes.plugin("ctl", "--cluster=busy", "user", "list").withLongTimeouts()))
             .isEqualTo("certificate\ncertificate~1\npassword\npassword~1\nroot\n");
         assertThat(trial.awaitReason("storeusers/password", "AsExpected"))
             .contains("those of password still work until 2");
@@ -298,7 +298,7 @@ final class UsersIT {
       awaitAnswer("OK", () -> app.put("/app/key", "value"));
 
       try (Program watch =
-          kubernetes.plugin("ctl", "--as=app", "watch", "/app/key").patient().start()) {
+          kubernetes.plugin("ctl", "--as=app", "watch", "/app/key").withLongTimeouts().start()) {
         watch.awaitWhileAlive(
             "it watches",
             BOUND,

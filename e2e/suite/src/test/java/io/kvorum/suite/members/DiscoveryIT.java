@@ -34,7 +34,7 @@ final class DiscoveryIT {
   @ParameterizedTest
   @EnumSource(names = {"ETCD", "KVORUM"})
   @Tag("nightly")
-  void strangersFormACluster_oneMoreIsTooMany(Product product) throws Exception {
+  void newMembersFormACluster_oneMoreIsTooMany(Product product) throws Exception {
     Product host = product == Product.KVORUM ? Product.OLD_ETCD : Product.KVORUM;
     Path service = Files.createDirectory(directory.resolve("service"));
     var members = new ArrayList<MemberProcess>();
@@ -140,7 +140,7 @@ final class DiscoveryIT {
   private static String etcdctl(MemberProcess member, String... words) {
     Program.Result result =
         Program.command(List.of("etcdctl", "--endpoints=" + member.endpoint()))
-            .patient()
+            .withLongTimeouts()
             .with(words)
             .run(BOUND);
     assertThat(result.exitCode()).as(result.errors()).isZero();

@@ -33,7 +33,7 @@ final class DiscoveryServiceIT {
   @ParameterizedTest
   @EnumSource(names = {"ETCD", "KVORUM"})
   @Tag("nightly")
-  void strangersFormACluster_oneMoreIsTooMany(Product product) throws Exception {
+  void newMembersFormACluster_oneMoreIsTooMany(Product product) throws Exception {
     var members = new ArrayList<MemberProcess>();
     try (MemberCluster store = store(other(product));
         Program _ = service(store)) {

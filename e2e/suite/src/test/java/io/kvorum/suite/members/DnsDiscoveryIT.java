@@ -99,7 +99,7 @@ final class DnsDiscoveryIT {
         relay.awaitLine(endpoint, BOUND);
         assertThat(
                 Program.command("etcdctl", "--endpoints=" + endpoint, "get", "foo")
-                    .patient()
+                    .withLongTimeouts()
                     .run(BOUND)
                     .output())
             .isEqualTo("foo\nruby\n");
@@ -151,7 +151,7 @@ final class DnsDiscoveryIT {
   }
 
   private Program.Result ctl(NameServer dns, String... words) {
-    return launch(dns, words).patient().run(BOUND);
+    return launch(dns, words).withLongTimeouts().run(BOUND);
   }
 
   private Program.Launch launch(NameServer dns, String... words) {

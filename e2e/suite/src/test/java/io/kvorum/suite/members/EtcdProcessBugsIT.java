@@ -181,10 +181,10 @@ final class EtcdProcessBugsIT {
   }
 
   /// etcd builds an answer in memory whatever its size, and for every client that asks and does not
-  /// read. Here it is sent in pieces, and rejected only if its values must be sorted. `OverloadIT`
+  /// read. Here it is sent in chunks, and rejected only if its values must be sorted. `OverloadIT`
   /// has the clients that do not read.
   @Test
-  void answersLargerThanMemory_areSentInPieces() throws Exception {
+  void answersLargerThanMemory_areSentInChunks() throws Exception {
     try (var cluster = new MemberCluster(Product.KVORUM, directory, 1).withSmallHeaps().start();
         var client = new StoreClient(cluster.endpoints())) {
       var value = ByteString.copyFrom(new byte[LARGE_VALUE_BYTES]);
@@ -193,10 +193,10 @@ final class EtcdProcessBugsIT {
         var _ = kv.put(PutRequest.newBuilder().setKey(bytes("large/" + i)).setValue(value).build());
       }
       assertThat(rejection(kv)).startsWith("RESOURCE_EXHAUSTED kvorum: the response is too large");
-      Iterator<RangeStreamResponse> pieces = kv.rangeStream(range(0));
+      Iterator<RangeStreamResponse> chunks = kv.rangeStream(range(0));
       int streamed = 0;
-      while (pieces.hasNext()) {
-        streamed += pieces.next().getRangeResponse().getKvsCount();
+      while (chunks.hasNext()) {
+        streamed += chunks.next().getRangeResponse().getKvsCount();
       }
       assertThat(streamed).isEqualTo(LARGE_KEYS);
       assertThat(kv.range(range(10_000)).getKvsCount()).isEqualTo(LARGE_KEYS);

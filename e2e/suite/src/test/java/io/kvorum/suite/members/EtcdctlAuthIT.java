@@ -47,7 +47,7 @@ final class EtcdctlAuthIT {
   @TempDir private Path directory;
 
   @Test
-  void usersRolesAndRights_areThoseOfEtcd() throws IOException {
+  void usersRolesAndPermissions_areThoseOfEtcd() throws IOException {
     var differences = new ArrayList<String>();
     try (var etcd = new MemberCluster(Product.ETCD, Files.createDirectory(directory("e")), 1);
         var kvorum = new MemberCluster(Product.KVORUM, Files.createDirectory(directory("k")), 1)) {

@@ -515,7 +515,7 @@ final class JetcdIT {
       assertThatThrownBy(() -> done(asNobody.getKVClient().get(bytes("u/k"))))
           .message()
           .containsAnyOf(rejectionsOfNobody(setting));
-      rightsAreThoseOfTheMoment(asUser, asRoot.getAuthClient());
+      permissionsAreCurrent(asUser, asRoot.getAuthClient());
       done(asRoot.getAuthClient().authDisable());
       done(asNobody.getKVClient().put(bytes("x"), bytes("open again")));
     }
@@ -532,7 +532,7 @@ final class JetcdIT {
     return new String[] {setting.tls() ? unknown : nobody};
   }
 
-  private static void rightsAreThoseOfTheMoment(Client asUser, Auth byRoot) throws Exception {
+  private static void permissionsAreCurrent(Client asUser, Auth byRoot) throws Exception {
     KV kv = asUser.getKVClient();
     BlockingQueue<String> seen = new LinkedBlockingQueue<>();
     try (var _ = asUser.getWatchClient().watch(bytes("u/k"), response -> note(response, seen))) {

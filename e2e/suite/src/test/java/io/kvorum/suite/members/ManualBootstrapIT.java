@@ -43,7 +43,7 @@ final class ManualBootstrapIT {
       MemberProcess fourth = join(cluster);
       Program.Result read =
           Program.command("etcdctl", "--endpoints=" + fourth.endpoint(), "get", "before")
-              .patient()
+              .withLongTimeouts()
               .run(BOUND);
       assertThat(read.output()).isEqualTo("before\nthe fourth\n");
       assertThat(cluster.succeed("member", "list")).contains(", started, infra3, ");

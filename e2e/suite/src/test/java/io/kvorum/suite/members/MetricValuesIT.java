@@ -86,9 +86,9 @@ final class MetricValuesIT {
       };
     }
 
-    void read(boolean countsAnew) {
+    void read(boolean restartsCount) {
       now = story.samples();
-      base = countsAnew ? now : base;
+      base = restartsCount ? now : base;
     }
 
     void noteRise(Rule rule) {
@@ -137,9 +137,10 @@ final class MetricValuesIT {
   }
 
   /// Throws the differences, so that a timeout shows them.
-  private static boolean agree(List<Rule> rules, Readings etcd, Readings ours, boolean countsAnew) {
-    etcd.read(countsAnew);
-    ours.read(countsAnew);
+  private static boolean agree(
+      List<Rule> rules, Readings etcd, Readings ours, boolean restartsCount) {
+    etcd.read(restartsCount);
+    ours.read(restartsCount);
     var differences = new ArrayList<String>();
     for (Rule rule : rules) {
       Map<String, Double> expected = etcd.compared(rule);

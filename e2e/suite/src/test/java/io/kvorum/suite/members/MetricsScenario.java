@@ -97,7 +97,7 @@ final class MetricsScenario implements AutoCloseable {
     clients.add(
         Program.command(
                 "etcdctl", "--endpoints=" + cluster.member(0).endpoint(), "watch", "--prefix", "k")
-            .patient()
+            .withLongTimeouts()
             .start());
     awaitValue("etcd_debugging_mvcc_watcher_total", 1);
   }

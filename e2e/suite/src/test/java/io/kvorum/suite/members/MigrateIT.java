@@ -242,6 +242,6 @@ final class MigrateIT {
   }
 
   private static Program.Launch ctl(String... words) {
-    return Product.ctl().patient().with(words);
+    return Product.ctl().withLongTimeouts().with(words);
   }
 }

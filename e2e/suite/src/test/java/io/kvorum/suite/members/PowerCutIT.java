@@ -119,7 +119,7 @@ final class PowerCutIT {
             restore.complete(host);
             Program.Launch agent =
                 Product.ctl()
-                    .patient()
+                    .withLongTimeouts()
                     .with(
                         "migrate",
                         "follow",

@@ -41,7 +41,7 @@ final class PowerCutRestore implements AutoCloseable {
     }
     Program.Result saved =
         Program.command("etcdctl", "--endpoints=" + source(), "snapshot", "save", backup.toString())
-            .patient()
+            .withLongTimeouts()
             .run(BOUND);
     assertThat(saved.exitCode()).as(saved.errors()).isZero();
   }
@@ -69,7 +69,7 @@ final class PowerCutRestore implements AutoCloseable {
     MemberProcess member = host.member();
     host.start(
         Product.ctl()
-            .patient()
+            .withLongTimeouts()
             .with("restore")
             .with(source)
             .with(

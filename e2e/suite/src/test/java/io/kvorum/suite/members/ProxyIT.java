@@ -134,7 +134,7 @@ final class ProxyIT {
   }
 
   /// What has piled up comes in large messages.
-  private static StoreClient patient() {
+  private static StoreClient clientWithLongTimeout() {
     return new StoreClient(
         NettyChannelBuilder.forTarget(proxy.endpoint())
             .usePlaintext()
@@ -144,8 +144,8 @@ final class ProxyIT {
 
   @Test
   void clientThatDoesNotRead_isLeftBehindAlone_andLosesNothing() throws IOException {
-    try (var client = patient();
-        var other = patient();
+    try (var client = clientWithLongTimeout();
+        var other = clientWithLongTimeout();
         var member = direct()) {
       var slow = new WatchRecording(client.channel(), prefix("slow/").build()).awaitCreated();
       var quick = new WatchRecording(other.channel(), prefix("slow/").build()).awaitCreated();

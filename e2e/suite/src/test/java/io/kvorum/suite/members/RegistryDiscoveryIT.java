@@ -54,7 +54,7 @@ final class RegistryDiscoveryIT {
 
   @ParameterizedTest
   @EnumSource(names = {"ETCD", "KVORUM"})
-  void strangersFormACluster_oneMoreIsTooMany(Product host) throws Exception {
+  void newMembersFormACluster_oneMoreIsTooMany(Product host) throws Exception {
     var members = new ArrayList<MemberProcess>();
     MemberCluster registry = registry(host);
     try {

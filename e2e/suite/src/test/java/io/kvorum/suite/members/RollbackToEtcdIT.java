@@ -37,7 +37,7 @@ final class RollbackToEtcdIT {
       Program.Result result =
           Program.command("bash", "-ec", commands)
               .environment("KVORUM_BUILD", "skip")
-              .patient()
+              .withLongTimeouts()
               .in(directory)
               .run(EtcdRollback.BOUND);
       assertThat(result.exitCode()).as(result.errors()).isZero();

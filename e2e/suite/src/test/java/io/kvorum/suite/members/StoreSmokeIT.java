@@ -60,7 +60,7 @@ final class StoreSmokeIT {
   }
 
   private static String ctl(MemberProcess member, String... arguments) {
-    Program.Launch ctl = Product.ctl().patient().with("--endpoints=" + member.endpoint());
+    Program.Launch ctl = Product.ctl().withLongTimeouts().with("--endpoints=" + member.endpoint());
     Program.Result result = ctl.with(arguments).run(MemberProcess.START_BOUND);
     assertThat(result.exitCode()).as(result.errors()).isZero();
     return result.output();

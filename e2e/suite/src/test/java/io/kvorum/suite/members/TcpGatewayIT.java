@@ -60,7 +60,7 @@ final class TcpGatewayIT {
         var gateway =
             gateway(Loopback.next(PORT) + ":1," + cluster.endpoints(), "--retry-delay=100ms")) {
       for (String command : new String[] {"put a b", "get a", "put c d"}) {
-        Program.Result result = etcdctl(command).patient().run(BOUND);
+        Program.Result result = etcdctl(command).withLongTimeouts().run(BOUND);
         assertThat(result.exitCode()).as(result.errors()).isZero();
       }
       gateway.awaitLine("deactivated endpoint", BOUND);

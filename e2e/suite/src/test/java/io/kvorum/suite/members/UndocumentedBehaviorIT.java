@@ -126,6 +126,6 @@ final class UndocumentedBehaviorIT {
   }
 
   private static String output(String... command) {
-    return Program.command(command).patient().run(BOUND).output();
+    return Program.command(command).withLongTimeouts().run(BOUND).output();
   }
 }

@@ -229,7 +229,7 @@ final class DebianPackageIT {
       assertThat(printed("ps", "-o", "uid=", "-p", "" + member.pid()).strip()).isEqualTo(user[2]);
       Program.Result put =
           Program.command(program, "ctl", "--endpoints=" + client, "put", "key", "value")
-              .patient()
+              .withLongTimeouts()
               .environment("JAVA_HOME", System.getProperty("java.home"))
               .run(BOUND);
       assertThat(put.output()).as(put.errors()).isEqualTo("OK\n");

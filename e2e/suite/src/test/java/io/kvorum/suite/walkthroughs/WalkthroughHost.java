@@ -53,7 +53,7 @@ final class WalkthroughHost implements AutoCloseable {
     environment.put("KVORUM", root.resolve("kvorum").toString());
     environment.put("KVORUM_BUILD", "skip");
     // How long its clients wait. A step that shows one giving up sets less.
-    environment.put("PATIENCE", "100s");
+    environment.put("CLIENT_TIMEOUT", "100s");
     environment.put("PATH", dir + ":" + Program.path());
     program("etcd", "exec \"$KVORUM\" node \"$@\"");
     program("kvorum", "exec \"$KVORUM\" \"$@\"");
@@ -65,9 +65,9 @@ final class WalkthroughHost implements AutoCloseable {
         [ "$ETCDCTL_API" != 2 ] || client=old-etcdctl
         [ "$CLIENT" = ETCDCTL ] || client="$KVORUM ctl"
         if [ "$ETCDCTL_API" = 2 ]; then
-          client+=" --timeout=$PATIENCE --total-timeout=$PATIENCE" scheme=http://
+          client+=" --timeout=$CLIENT_TIMEOUT --total-timeout=$CLIENT_TIMEOUT" scheme=http://
         else
-          client+=" --dial-timeout=$PATIENCE --command-timeout=$PATIENCE"
+          client+=" --dial-timeout=$CLIENT_TIMEOUT --command-timeout=$CLIENT_TIMEOUT"
         fi
         case " $* " in
           *' --endpoints'*) exec $client "$@" ;;

@@ -45,7 +45,7 @@ final class ClusteringFlags {
           choice("periodic", "revision", "pressure", ""),
           "periodic",
           "periodic and revision compact all history beyond --auto-compaction-retention. pressure"
-              + " compacts it only near the quota or the end of the disk, and slows down writes"
+              + " compacts it only near the quota or the disk's capacity, and slows down writes"
               + " that would fill the store sooner.");
   static final Flag<String> INITIAL_CLUSTER =
       works(

@@ -235,10 +235,10 @@ final class ResolvedFlags {
   }
 
   private void checkFlagSupport() {
-    given.forEach((name, text) -> judge(table.apply(name), text));
+    given.forEach((name, text) -> validate(table.apply(name), text));
   }
 
-  private <T> void judge(Flag<T> flag, FlagValue text) {
+  private <T> void validate(Flag<T> flag, FlagValue text) {
     T value = parse(flag, text);
     switch (flag.support()) {
       case FlagSupport.Works(), FlagSupport.Renamed(_) -> {}

@@ -40,7 +40,7 @@ final class ProxyDocument {
       - **Serializable reads** are cached for five seconds, up to 2,048 responses of 256 KiB and 32 MiB in all. A write
         through the proxy invalidates them, and a linearizable read refreshes them. Calls with a token, or
         that require a leader, bypass the cache.
-      - **Large reads** pass in pieces, at the client's pace. Losing the member then gives `Unavailable`, and clients ask again.
+      - **Large reads** pass in chunks, at the client's pace. Losing the member then gives `Unavailable`, and clients ask again.
         Up to 16 of them may stall, which means less than 128 KiB in ten seconds. Further ones end in the same way.
         With a namespace, for a deletion, or in front of etcd, the proxy holds each response whole. Those that arrive at once
         may have about 170 MB with a memory limit of 1Gi. One may have 100 MB with a namespace or for other calls than `Range`. Beyond that they get `ResourceExhausted`.
@@ -56,7 +56,7 @@ final class ProxyDocument {
         `/proxy/metrics` are the proxy's own. Only members serve the JSON API and API v2.
 
       The table shows 1,000 watches of one key on 100 streams, with ten writers. One member, the proxy and
-      the load shared two cores. Each figure is the median of three runs of
+      the load shared two cores. Each number is the median of three runs of
       `./kvorum bench watch --watchers 1000 --streams 100 --clients 10 --total 2000`.
 
       | watched on | watches on the member | events/s | a put takes | from a put to its event, median |

@@ -35,7 +35,7 @@ public record CommandRun(int exitCode, String output, String errors) {
   }
 
   /// The environment for calls to a server, with timeouts that suit a loaded machine.
-  public static Map<String, String> patientWith(EtcdServer server) {
+  public static Map<String, String> longTimeoutsFor(EtcdServer server) {
     return Map.of(
         "ETCDCTL_ENDPOINTS",
         server.endpoint(),

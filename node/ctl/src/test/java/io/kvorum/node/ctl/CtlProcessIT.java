@@ -70,7 +70,7 @@ final class CtlProcessIT {
             + " \"$(printf 'k\\377\\320\\272')\" \"$(printf 'v\\376\\001')\"";
     Program.Result put =
         Program.command("sh", "-c", command)
-            .patient()
+            .withLongTimeouts()
             .environment("ETCDCTL_ENDPOINTS", server.endpoint())
             .environment("LC_ALL", "C")
             .run(BOUND);

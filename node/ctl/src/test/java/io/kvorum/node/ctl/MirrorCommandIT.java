@@ -54,7 +54,7 @@ final class MirrorCommandIT {
       List<String> words = List.of(("make-mirror " + flags).strip().split(" ", -1));
       try (var _ =
           Program.command("etcdctl", "--endpoints=" + source.endpoint())
-              .patient()
+              .withLongTimeouts()
               .with(words.toArray(String[]::new))
               .with(stocks.endpoint())
               .start()) {
@@ -63,7 +63,7 @@ final class MirrorCommandIT {
                 .start(() -> {
                   var all = new ArrayList<>(words);
                   all.add(ours.endpoint());
-                  CommandRun.of(all, "", CommandRun.patientWith(source));
+                  CommandRun.of(all, "", CommandRun.longTimeoutsFor(source));
                 });
         try {
           await(ours, stocks, "a");
@@ -93,7 +93,7 @@ final class MirrorCommandIT {
   }
 
   private static String contents(EtcdServer server) {
-    return CommandRun.of(List.of("get", "", "--prefix"), "", CommandRun.patientWith(server))
+    return CommandRun.of(List.of("get", "", "--prefix"), "", CommandRun.longTimeoutsFor(server))
         .output();
   }
 
@@ -113,7 +113,7 @@ final class MirrorCommandIT {
   }
 
   private void run(String... words) {
-    assertThat(CommandRun.of(List.of(words), "", CommandRun.patientWith(source)).exitCode())
+    assertThat(CommandRun.of(List.of(words), "", CommandRun.longTimeoutsFor(source)).exitCode())
         .isZero();
   }
 }

@@ -69,12 +69,12 @@ final class SameServerIT {
   }
 
   private CommandRun run(String... words) {
-    return CommandRun.of(List.of(words), "", CommandRun.patientWith(server));
+    return CommandRun.of(List.of(words), "", CommandRun.longTimeoutsFor(server));
   }
 
   private Program.Launch stock(List<String> words) {
     return Program.command("etcdctl")
-        .patient()
+        .withLongTimeouts()
         .with("--endpoints=" + server.endpoint())
         .with(words.toArray(String[]::new));
   }
@@ -199,7 +199,7 @@ final class SameServerIT {
   @Test
   void alarms_areTheSame(@TempDir Path directory) {
     try (var full = new EtcdServer(directory, "--quota-backend-bytes=60000")) {
-      var environment = CommandRun.patientWith(full);
+      var environment = CommandRun.longTimeoutsFor(full);
       String value = "x".repeat(20_000);
       Await.until(
           "the quota is exceeded",
@@ -238,7 +238,7 @@ final class SameServerIT {
 
   private static String stock(EtcdServer server, List<String> words) {
     return Program.command("etcdctl", "--endpoints=" + server.endpoint())
-        .patient()
+        .withLongTimeouts()
         .with(words.toArray(String[]::new))
         .run(BOUND)
         .rawOutput();
@@ -247,12 +247,12 @@ final class SameServerIT {
   @Test
   void users_signIn(@TempDir Path directory) {
     try (var guarded = new EtcdServer(directory)) {
-      var environment = CommandRun.patientWith(guarded);
+      var environment = CommandRun.longTimeoutsFor(guarded);
       CommandRun.of(List.of("put", "k", "v"), "", environment);
       for (String line :
           List.of("user add root:secret", "user grant-role root root", "auth enable")) {
         Program.command("etcdctl", "--endpoints=" + guarded.endpoint())
-            .patient()
+            .withLongTimeouts()
             .with(line.split(" ", -1))
             .run(BOUND);
       }
@@ -268,7 +268,7 @@ final class SameServerIT {
         List<String> words = List.of(line.split(" ", -1));
         Program.Result expected =
             Program.command("etcdctl", "--endpoints=" + guarded.endpoint())
-                .patient()
+                .withLongTimeouts()
                 .with(words.toArray(String[]::new))
                 .run(BOUND);
         CommandRun actual = CommandRun.of(words, "", environment);
@@ -310,7 +310,7 @@ final class SameServerIT {
               input,
               new ConsoleOutput(output),
               new ConsoleOutput(OutputStream.nullOutputStream()),
-              CommandRun.patientWith(server));
+              CommandRun.longTimeoutsFor(server));
       var code = new CompletableFuture<ExitStatus>();
       Thread ours = Thread.ofPlatform().start(() -> code.complete(Ctl.run(words, console)));
       try {

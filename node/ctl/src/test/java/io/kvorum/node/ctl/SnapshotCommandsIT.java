@@ -30,7 +30,7 @@ final class SnapshotCommandsIT {
   void savedFiles_areSoundForBoth() throws IOException {
     Path ours = directory.resolve("ours.db");
     try (var server = new EtcdServer(Files.createDirectory(directory.resolve("etcd")))) {
-      var environment = CommandRun.patientWith(server);
+      var environment = CommandRun.longTimeoutsFor(server);
       for (String line :
           List.of(
               "put k v", "put k w", "lease grant 100", "del k", "put a 1", "put a 2", "put b 1")) {

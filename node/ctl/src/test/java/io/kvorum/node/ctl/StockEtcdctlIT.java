@@ -127,7 +127,7 @@ final class StockEtcdctlIT {
         input = words.get(at + 1);
         words.subList(at, at + 2).clear();
       }
-      var environment = new HashMap<>(CommandRun.patientWith(server));
+      var environment = new HashMap<>(CommandRun.longTimeoutsFor(server));
       // Both clients reject a flag beside its variable.
       environment.keySet().removeIf(name -> name.endsWith("_TIMEOUT") && line.contains("-timeout"));
       while (words.getFirst().matches("[A-Z_]+=.*")) {

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class V2EtcdctlIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
-  private static final String[] PATIENT = {"--timeout=100s", "--total-timeout=100s"};
+  private static final String[] LONG_TIMEOUT = {"--timeout=100s", "--total-timeout=100s"};
 
   /// Words are apart by one space; `~` stands for one within a word, `_` alone for an empty word.
   private static final String COMMANDS =
@@ -146,7 +146,7 @@ final class V2EtcdctlIT {
 
   private static Program.Launch stock(String endpoint) {
     return Program.command("old-etcdctl", "--endpoints", "http://" + endpoint)
-        .with(PATIENT)
+        .with(LONG_TIMEOUT)
         .environment("ETCDCTL_API", "2");
   }
 
@@ -175,7 +175,7 @@ final class V2EtcdctlIT {
 
   private Printed own(String line, String input) {
     var words = new ArrayList<>(List.of("--endpoints", "http://" + ours.endpoint()));
-    words.addAll(List.of(PATIENT));
+    words.addAll(List.of(LONG_TIMEOUT));
     words.addAll(words(line));
     return own(words, input);
   }
@@ -221,7 +221,7 @@ final class V2EtcdctlIT {
           Program mine =
               Program.ofThisModule("ctl")
                   .with("--endpoints", "http://" + endpoint)
-                  .with(PATIENT)
+                  .with(LONG_TIMEOUT)
                   .with(words(line).toArray(String[]::new))
                   .environment("ETCDCTL_API", "2")
                   .start()) {

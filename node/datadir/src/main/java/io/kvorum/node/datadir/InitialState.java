@@ -18,7 +18,7 @@ public final class InitialState {
   private InitialState() {}
 
   /// Applies the initial entry to an empty state, and flushes it.
-  public static void found(KvStateMachine kv, RocksStore store, List<NamedMember> members) {
+  public static void bootstrap(KvStateMachine kv, RocksStore store, List<NamedMember> members) {
     Cluster cluster = Cluster.of(members.stream().map(InitialState::initialMember).toList());
     var bootstrapMode =
         new Committed.RecordsEntry(BOOTSTRAPPED.index(), BOOTSTRAPPED.term(), cluster.records());

@@ -10,11 +10,11 @@ import java.util.concurrent.Semaphore;
 /// Without SHA instructions, the hash costs as much as all else.
 public final class BackgroundHash implements AutoCloseable {
 
-  /// The caller waits once this many pieces do. A leaf of 256 KiB is two pieces.
+  /// The caller waits once this many chunks do. A leaf of 256 KiB is two chunks.
   private static final int MAX_WAITING = 8;
 
   /// The JVM uses its fastest SHA-256 only after thousands of calls, however long each is. Whole
-  /// pieces would be hashed at half the speed until then.
+  /// chunks would be hashed at half the speed until then.
   private static final int SLICE_BYTES = 4 << 10;
 
   private final MessageDigest digest = BackupFile.sha256();
@@ -22,7 +22,7 @@ public final class BackgroundHash implements AutoCloseable {
   private final ExecutorService hasher =
       Executors.newSingleThreadExecutor(Thread.ofPlatform().name("backup-hash").daemon().factory());
 
-  /// Completes when all pieces so far are hashed, or fails if one of them has.
+  /// Completes when all chunks so far are hashed, or fails if one of them has.
   private CompletableFuture<?> hashed = CompletableFuture.completedFuture(null);
 
   /// Adds the first `length` bytes of an array, which must not change afterwards.
@@ -40,7 +40,7 @@ public final class BackgroundHash implements AutoCloseable {
     }
   }
 
-  /// Waits for all pieces, and returns their hash.
+  /// Waits for all chunks, and returns their hash.
   public byte[] finish() {
     hashed.join();
     return digest.digest();

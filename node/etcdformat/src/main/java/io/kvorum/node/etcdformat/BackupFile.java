@@ -134,9 +134,9 @@ public final class BackupFile implements BoltFile.Source, AutoCloseable {
   private byte[] hash() throws IOException {
     try (var hash = new BackgroundHash()) {
       for (long at = 0; at < databaseBytes; at += BUFFER_BYTES) {
-        var piece = new byte[(int) Math.min(BUFFER_BYTES, databaseBytes - at)];
-        readFully(at, piece);
-        hash.update(piece, piece.length);
+        var chunk = new byte[(int) Math.min(BUFFER_BYTES, databaseBytes - at)];
+        readFully(at, chunk);
+        hash.update(chunk, chunk.length);
       }
       return hash.finish();
     }

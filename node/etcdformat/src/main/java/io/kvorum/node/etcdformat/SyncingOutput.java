@@ -11,10 +11,10 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/// Writes a large file, and syncs it in pieces meanwhile. Otherwise the kernel would write
+/// Writes a large file, and syncs it in chunks meanwhile. Otherwise the kernel would write
 /// gigabytes at once, and stall the log of a member that shares the disk. Closing syncs the rest.
 public final class SyncingOutput extends FilterOutputStream {
-  static final int PIECE_BYTES = 8 << 20;
+  static final int CHUNK_BYTES = 8 << 20;
 
   private final Sync sync;
   private long unsyncedBytes;
@@ -44,7 +44,7 @@ public final class SyncingOutput extends FilterOutputStream {
   public void write(byte[] bytes, int from, int length) throws IOException {
     out.write(bytes, from, length);
     unsyncedBytes += length;
-    if (unsyncedBytes >= PIECE_BYTES) {
+    if (unsyncedBytes >= CHUNK_BYTES) {
       startSync();
     }
   }

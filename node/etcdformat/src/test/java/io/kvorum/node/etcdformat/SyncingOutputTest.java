@@ -8,22 +8,22 @@ import java.io.OutputStream;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/// A large file reaches the disk in pieces, and no failed sync is lost.
+/// A large file reaches the disk in chunks, and no failed sync is lost.
 final class SyncingOutputTest {
-  private static final int WRITES_PER_PIECE = 8;
+  private static final int WRITES_PER_CHUNK = 8;
 
   private final AtomicInteger syncs = new AtomicInteger();
 
   @Test
-  void eachPiece_andTheRest_isSynced() throws IOException {
-    write(3 * WRITES_PER_PIECE + 1, syncs::incrementAndGet);
+  void eachChunk_andTheRest_isSynced() throws IOException {
+    write(3 * WRITES_PER_CHUNK + 1, syncs::incrementAndGet);
 
     assertThat(syncs).hasValue(4);
   }
 
   @Test
   void failedSync_isReported_thoughLaterOnesSucceed() {
-    for (int writes : new int[] {1, WRITES_PER_PIECE, 3 * WRITES_PER_PIECE}) {
+    for (int writes : new int[] {1, WRITES_PER_CHUNK, 3 * WRITES_PER_CHUNK}) {
       syncs.set(0);
       assertThatThrownBy(() -> write(writes, this::failOnce))
           .isInstanceOf(IOException.class)
@@ -38,7 +38,7 @@ final class SyncingOutputTest {
   }
 
   private static void write(int writes, SyncingOutput.Sync sync) throws IOException {
-    var bytes = new byte[SyncingOutput.PIECE_BYTES / WRITES_PER_PIECE];
+    var bytes = new byte[SyncingOutput.CHUNK_BYTES / WRITES_PER_CHUNK];
     try (var out = new SyncingOutput(OutputStream.nullOutputStream(), sync)) {
       for (int i = 0; i < writes; i++) {
         out.write(bytes);

@@ -15,7 +15,7 @@ final class SuspendedMember {
 
         kvorum node suspend
 
-      Waits for SIGTERM instead of running a member, so that you can look at the member's volume.
+      Waits for SIGTERM instead of running a member, so that you can inspect the member's volume.
       It opens no file and no port, and ignores all other flags and variables.
       """;
 

@@ -242,7 +242,7 @@ class AuthTest {
   }
 
   @Test
-  void observerOfAnElection_endsWithItsRights() {
+  void observerOfAnElection_endsWithItsPermissions() {
     try (var cluster = LocalCluster.started(directory, 1)) {
       var node = cluster.node(1);
       Calls.put(node, "election/1", "public");
@@ -310,7 +310,7 @@ class AuthTest {
   }
 
   @Test
-  void tokenIsGoodAtEveryMemberAtOnce_andSoAreItsUsersRights() {
+  void tokenIsGoodAtEveryMemberAtOnce_andSoAreItsUsersPermissions() {
     try (var cluster = LocalCluster.started(directory, 3)) {
       enable(cluster.node(1));
       for (int i = 0; i < 18; i++) {
@@ -598,7 +598,7 @@ class AuthTest {
     try (var cluster = LocalCluster.of(directory, 3)) {
       cluster.withLimits(
           new NodeConfig.Limits(0, 1_572_864, 128, 1, true, 5, new Retention.Everything(), 0));
-      cluster.nodes().forEach(LocalCluster.Node::found);
+      cluster.nodes().forEach(LocalCluster.Node::bootstrap);
       cluster.nodes().forEach(LocalCluster.Node::awaitOpen);
       LocalCluster.Node late = cluster.node(3);
       late.kill();

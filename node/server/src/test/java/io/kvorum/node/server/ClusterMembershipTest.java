@@ -148,7 +148,7 @@ class ClusterMembershipTest {
             .withLimits(
                 new NodeConfig.Limits(
                     0, 1_572_864, 128, 1, false, 5_000, new Retention.Everything(), 0))) {
-      cluster.nodes().forEach(LocalCluster.Node::found);
+      cluster.nodes().forEach(LocalCluster.Node::bootstrap);
       cluster.nodes().forEach(LocalCluster.Node::awaitOpen);
       var old = cluster.node(3);
       old.kill();

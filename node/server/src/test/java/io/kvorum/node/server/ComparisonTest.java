@@ -64,7 +64,7 @@ final class ComparisonTest {
   void timeOfComparisons_isKept() throws Exception {
     var often = new NodeConfig.Comparisons(false, false, Duration.ofMillis(300));
     try (var cluster = LocalCluster.of(directory, 3).withComparisons(often)) {
-      cluster.nodes().forEach(LocalCluster.Node::found);
+      cluster.nodes().forEach(LocalCluster.Node::bootstrap);
       assertEnds(resumeAltered(cluster));
     }
   }
@@ -74,7 +74,7 @@ final class ComparisonTest {
   void comparisonBeforeServing_letsNobodySeeWhatIsWrong() throws Exception {
     var first = new NodeConfig.Comparisons(true, false, Duration.ZERO);
     try (var cluster = LocalCluster.of(directory, 3).withComparisons(first)) {
-      cluster.nodes().forEach(LocalCluster.Node::found);
+      cluster.nodes().forEach(LocalCluster.Node::bootstrap);
       cluster.nodes().forEach(LocalCluster.Node::awaitOpen);
       LocalCluster.Node wrong = resumeAltered(cluster);
       assertEnds(wrong);
@@ -87,7 +87,7 @@ final class ComparisonTest {
   void alteredOldRow_isFoundAfterACompaction_byAPartialComparison() throws Exception {
     var never = new NodeConfig.Comparisons(false, false, Duration.ZERO);
     try (var cluster = LocalCluster.of(directory, 3).withComparisons(never)) {
-      cluster.nodes().forEach(LocalCluster.Node::found);
+      cluster.nodes().forEach(LocalCluster.Node::bootstrap);
       cluster.nodes().forEach(LocalCluster.Node::awaitOpen);
       LocalCluster.Node comparing = cluster.nodes().getFirst();
       putUntilDone(comparing, "k", "value");

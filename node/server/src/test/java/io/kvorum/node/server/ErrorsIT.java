@@ -119,7 +119,7 @@ final class ErrorsIT {
     }
     try (var cluster = LocalCluster.of(Files.createDirectory(directory.resolve("three")), 3)) {
       cluster.withRequestTimeout(Duration.ofMillis(1_500));
-      cluster.nodes().forEach(LocalCluster.Node::found);
+      cluster.nodes().forEach(LocalCluster.Node::bootstrap);
       cluster.nodes().forEach(LocalCluster.Node::awaitOpen);
       withoutAMajority(cluster);
     }
@@ -483,7 +483,7 @@ final class ErrorsIT {
     try (var cluster = LocalCluster.of(Files.createDirectory(directory.resolve("verifier")), 1)) {
       cluster.withAuth(new AuthSettings(tokens, Duration.ofMinutes(5), 4, false));
       LocalCluster.Node node = cluster.node(1);
-      node.found();
+      node.bootstrap();
       node.awaitOpen();
       var auth = AuthGrpc.newBlockingStub(node.channel()).withDeadlineAfter(2, TimeUnit.MINUTES);
       var _ = auth.userAdd(newUser("root", "root"));

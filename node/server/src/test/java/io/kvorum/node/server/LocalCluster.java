@@ -110,7 +110,7 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   LocalCluster start() {
-    nodes.forEach(Node::found);
+    nodes.forEach(Node::bootstrap);
     nodes.forEach(Node::awaitOpen);
     return this;
   }
@@ -213,7 +213,7 @@ public final class LocalCluster implements AutoCloseable {
       return new NamedMember(id, name, List.of(peerUrl()), false);
     }
 
-    void found() {
+    void bootstrap() {
       start(new BootstrapMode.NewCluster(nodes.stream().map(Node::named).toList()));
     }
 

@@ -49,7 +49,7 @@ final class MaintenanceTest {
 
   private LocalCluster cluster(long quotaBytes, Retention retention) {
     LocalCluster cluster = LocalCluster.of(directory, 1).withLimits(limits(quotaBytes, retention));
-    cluster.node(1).found();
+    cluster.node(1).bootstrap();
     cluster.node(1).awaitOpen();
     return cluster;
   }

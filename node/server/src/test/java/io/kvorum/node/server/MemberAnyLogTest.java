@@ -52,7 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Nothing that enters a log ends a member, or keeps one from starting.
 final class MemberAnyLogTest {
-  private static final long STRANGER = 0x99;
+  private static final long UNKNOWN_MEMBER = 0x99;
 
   /// Of all members, and of all types that do not end by themselves.
   private static final List<Alarm> ALARMS =
@@ -138,7 +138,7 @@ final class MemberAnyLogTest {
       cluster.nodes().forEach(LocalCluster.Node::resume);
       cluster.nodes().forEach(LocalCluster.Node::awaitOpen);
       assertThat(members(leader)).isEqualTo(4);
-      var removal = MemberRemoveRequest.newBuilder().setID(STRANGER).build();
+      var removal = MemberRemoveRequest.newBuilder().setID(UNKNOWN_MEMBER).build();
       assertThat(leader.cluster().memberRemove(removal).getMembersCount()).isEqualTo(3);
       assertServes(cluster);
     }
@@ -156,7 +156,8 @@ final class MemberAnyLogTest {
     out.writeInt(1);
     out.writeShort(1);
     out.writeUTF(url);
-    return new MembershipChange.AddVoter(new MemberId(STRANGER), context.toByteArray()).encode();
+    return new MembershipChange.AddVoter(new MemberId(UNKNOWN_MEMBER), context.toByteArray())
+        .encode();
   }
 
   @Test

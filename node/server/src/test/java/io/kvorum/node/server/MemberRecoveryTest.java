@@ -35,7 +35,7 @@ class MemberRecoveryTest {
       throws Exception {
     try (var cluster = LocalCluster.of(directory, 1)) {
       var node = cluster.node(1);
-      node.found();
+      node.bootstrap();
       putWhenOpen(node, "a");
       node.stop();
       Path log = directory.resolve("m1/log");
@@ -66,7 +66,7 @@ class MemberRecoveryTest {
   void dataOfANewerProgram_endsInItsOwnCode() throws Exception {
     try (var cluster = LocalCluster.of(directory, 1)) {
       var node = cluster.node(1);
-      node.found();
+      node.bootstrap();
       putWhenOpen(node, "a");
       node.stop();
       raiseFeatureLevel();
@@ -82,7 +82,7 @@ class MemberRecoveryTest {
   void logOfANewerProgram_endsInItsOwnCode() throws Exception {
     try (var cluster = LocalCluster.of(directory, 1)) {
       var node = cluster.node(1);
-      node.found();
+      node.bootstrap();
       putWhenOpen(node, "a");
       node.stop();
       raiseLogFormat();

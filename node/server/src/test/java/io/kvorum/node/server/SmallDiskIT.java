@@ -89,7 +89,7 @@ final class SmallDiskIT {
   }
 
   @Test
-  void diskThatAStrangerFills_stillServesAStartReadsAndDeletions() throws IOException {
+  void diskThatAnotherProgramFills_stillServesAStartReadsAndDeletions() throws IOException {
     try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
       for (int key = 0; key < 10; key++) {
@@ -134,7 +134,7 @@ final class SmallDiskIT {
         LocalCluster.of(directory, 1)
             .withLimits(new NodeConfig.Limits(0, 1_572_864, 128, 1, true, 5_000, retention, 0))) {
       LocalCluster.Node node = cluster.node(1);
-      node.found();
+      node.bootstrap();
       node.awaitOpen();
       for (int i = 0; i < 630; i++) {
         assertThat(write(node, i % 10)).as("write %d", i).isEqualTo("OK");
@@ -177,7 +177,7 @@ final class SmallDiskIT {
                 CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
   }
 
-  /// The stranger takes what is free now, and not what the member gives up meanwhile.
+  /// The other program takes what is free now, and not what the member gives up meanwhile.
   private void fillDisk() {
     Program.command(
             "dd",

@@ -32,7 +32,7 @@ class SnapshotTest {
       cluster.withLimits(
           new NodeConfig.Limits(
               0, 1_572_864, 128, 1, true, CATCH_UP_ENTRIES, new Retention.Everything(), 0));
-      cluster.nodes().forEach(LocalCluster.Node::found);
+      cluster.nodes().forEach(LocalCluster.Node::bootstrap);
       cluster.nodes().forEach(LocalCluster.Node::awaitOpen);
       var late = cluster.node(3);
       putUntilDone(cluster.node(1), "before", "0");

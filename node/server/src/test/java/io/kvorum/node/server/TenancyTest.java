@@ -135,7 +135,7 @@ final class TenancyTest {
     var limits = new NodeConfig.Limits(8 << 20, 1_572_864, 128, 1, true, 5_000, retention, 0);
     try (var cluster = LocalCluster.of(directory, 1).withLimits(limits)) {
       LocalCluster.Node node = cluster.node(1);
-      node.found();
+      node.bootstrap();
       node.awaitOpen();
       setUp(node);
       Channel noisy = as(node, "root");
@@ -168,7 +168,7 @@ final class TenancyTest {
     var limits = new NodeConfig.Limits(8 << 20, 1_572_864, 128, 1, true, 5_000, retention, 0);
     try (var cluster = LocalCluster.of(directory, 1).withLimits(limits)) {
       LocalCluster.Node node = cluster.node(1);
-      node.found();
+      node.bootstrap();
       node.awaitOpen();
       setUp(node);
       Channel noisy = as(node, "root");

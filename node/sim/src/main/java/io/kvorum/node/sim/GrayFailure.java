@@ -54,8 +54,8 @@ final class GrayFailure {
     simulation.pass(random.nextInt(10));
     begin();
     int allowed = fault.rule == Rule.SERVED_IN_10_SECONDS ? 10 : 30;
-    pass(allowed, Mode.PATIENT);
-    pass(LOAD_SECONDS - allowed, fault.rule == Rule.NO_STEP ? Mode.PATIENT : Mode.DEMANDING);
+    pass(allowed, Mode.TOLERANT);
+    pass(LOAD_SECONDS - allowed, fault.rule == Rule.NO_STEP ? Mode.TOLERANT : Mode.DEMANDING);
     pass(IDLE_SECONDS, Mode.IDLE);
     Invariant.check(isAnyStuck() == fault.makesStuck(), "a stuck member stops renewing", fault);
     end();
@@ -110,7 +110,7 @@ final class GrayFailure {
       }
       case SLOW_AMONG_OLD_VERSIONS -> {
         victim.syncDelay = delay;
-        others.forEach(other -> other.judgesHealth = false);
+        others.forEach(other -> other.assessesHealth = false);
       }
       case BUSY -> makeLate(victim, 1_000, delay);
       case FAR_AWAY -> {}

@@ -31,7 +31,7 @@ final class ServiceClients {
   /// What the clients do and expect.
   enum Mode {
     IDLE,
-    PATIENT,
+    TOLERANT,
     DEMANDING
   }
 

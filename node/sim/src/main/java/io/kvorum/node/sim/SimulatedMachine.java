@@ -34,7 +34,7 @@ final class SimulatedMachine {
   final RandomGenerator random;
 
   /// If not, the member acts like a version that sends no health reports.
-  boolean judgesHealth;
+  boolean assessesHealth;
 
   /// What each sync takes in addition.
   int syncDelay;
@@ -81,7 +81,7 @@ final class SimulatedMachine {
     this.id = id;
     this.initialMembers = List.copyOf(initialMembers);
     this.simulation = simulation;
-    this.judgesHealth = simulation.plan.judgesHealth();
+    this.assessesHealth = simulation.plan.assessesHealth();
     this.disk =
         new SimulatedDisk(simulation.randomness.stream(Randomness.Purpose.DISK, id.value()));
     this.random = simulation.randomness.stream(Randomness.Purpose.DRIVER, id.value());

@@ -319,8 +319,8 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
           post(replica -> {
             gaps.ticked(nanos());
             replica.tick();
-            if (machine.judgesHealth) {
-              replica.judge(readings(due));
+            if (machine.assessesHealth) {
+              replica.assessHealth(readings(due));
             }
           });
           checkConnections();
@@ -577,7 +577,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
       case LeaseClients.AwaitingCheckpoint asked -> simulation.leases.answered(asked, answer);
       case LessorCaller _ -> lessor.leadershipChecked();
       case Operator operator -> simulation.timeline.add(machine.id, operator.what(), answer);
-      default -> throw new IllegalStateException("a stranger asked: " + caller);
+      default -> throw new IllegalStateException("unknown caller: " + caller);
     }
   }
 

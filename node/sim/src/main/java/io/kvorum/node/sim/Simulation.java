@@ -132,7 +132,7 @@ public final class Simulation {
 
   // The cluster.
 
-  private void found() {
+  private void bootstrap() {
     List<MemberRecord> initialMembers = new ArrayList<>();
     for (int i = 1; i <= plan.faultProfile().members(); i++) {
       initialMembers.add(
@@ -239,7 +239,7 @@ public final class Simulation {
   // A run.
 
   private void carryOut() {
-    found();
+    bootstrap();
     GrayFault.of(plan.seed()).ifPresent(fault -> new GrayFailure(this, fault).run());
     int next = 0;
     for (int tick = 0; tick < plan.faultProfile().ticks(); tick++) {
@@ -453,7 +453,7 @@ public final class Simulation {
   // Special scenarios.
 
   private SimulatedProcess electFirst() {
-    found();
+    bootstrap();
     for (int tick = 0; tick < 40 * ELECTION_TICKS; tick++) {
       pass(1);
       for (SimulatedProcess process : processes()) {

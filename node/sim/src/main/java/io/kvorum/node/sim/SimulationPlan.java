@@ -90,8 +90,8 @@ record SimulationPlan(
     }
   }
 
-  /// Members judge their health in the runs of a [GrayFault], and in as many others.
-  boolean judgesHealth() {
+  /// Members assess their health in the runs of a [GrayFault], and in as many others.
+  boolean assessesHealth() {
     return GrayFault.of(seed).isPresent() || GrayFault.of(seed + 8).isPresent();
   }
 

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
-/// Which histories the judge explains and which it does not.
+/// Which histories the checker explains and which it does not.
 class LinearizabilityTest {
   private static final ClientOperation.Result DONE = new ClientOperation.Result.Done();
 

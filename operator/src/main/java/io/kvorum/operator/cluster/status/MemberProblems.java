@@ -37,7 +37,7 @@ final class MemberProblems {
     this.observed = cluster.observed();
   }
 
-  /// The members that a recovery has stopped have no trouble of their own.
+  /// The members that a recovery has stopped have no problem of their own.
   Stream<Finding> problems() {
     RecoveryRecord recovery = cluster.clusterRecord().origin().recovery();
     return recovery != null && !recovery.copiesInPlace()

@@ -107,8 +107,8 @@ final class SpaceProblems {
                         new Remedy(disk.message() + "; the alarm then ends by itself", true)))
             .orElseGet(() ->
                 unlessOverdue(
-                    "there is room again, and the alarm NOSPACE should end",
-                    "there is room again, but the alarm NOSPACE has not ended; run etcdctl alarm disarm")));
+                    "space is available again, and the alarm NOSPACE should end",
+                    "space is available again, but the alarm NOSPACE has not ended; run etcdctl alarm disarm")));
   }
 
   private Remedy atQuota(SpaceUsage usage) {

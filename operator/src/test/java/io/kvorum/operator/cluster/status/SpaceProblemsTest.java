@@ -56,7 +56,7 @@ final class SpaceProblemsTest {
           ''                               | 99 | 10 | 99 | false | it has reached its quota of 100Mi; space is being freed, and the alarm should end by 1970-01-01T00:07:00Z
           config: {quotaBackendBytes: 150Mi} | 99 | 99 | 99 | false | it has reached its quota of 100Mi; the members are restarting with a quota of 150Mi, and the alarm then ends by itself
           ''                               | 10 | 10 | 2  | true  | the disk of demo-1 is 95% full, of 200Mi; raise spec.storage.size, or delete keys and compact; the alarm then ends by itself
-          ''                               | 10 | 10 | 99 | false | there is room again, and the alarm NOSPACE should end by 1970-01-01T00:07:00Z
+          ''                               | 10 | 10 | 99 | false | space is available again, and the alarm NOSPACE should end by 1970-01-01T00:07:00Z
           """)
   void alarm_saysWhichLimitAndWhoActs(
       String spec, long used, long live, long free, boolean stalled, String message) {
@@ -72,7 +72,8 @@ final class SpaceProblemsTest {
   @Test
   void promiseThatWasNotKept_callsTheOwnerForGood() {
 
-    String late = "there is room again, and the alarm NOSPACE should end by 1969-12-31T23:59:59Z";
+    String late =
+        "space is available again, and the alarm NOSPACE should end by 1969-12-31T23:59:59Z";
     var before =
         Serialization.unmarshal(
             "conditions: [{type: SpaceAvailable, status: 'False', reason: NoSpace, message: '%s'}]"

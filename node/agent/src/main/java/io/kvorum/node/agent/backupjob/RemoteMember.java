@@ -230,7 +230,7 @@ record RemoteMember(
     return type.isDenied() || type == ErrorType.CORRUPT || type == ErrorType.REJECTED
         ? new ArchiveException(
             Reason.STORE_REJECTED,
-            "%s rejects the call: %s; a backup needs a sound member, and the role root (--user, --cert)"
+            "%s rejects the call: %s; a backup needs a healthy member, and the role root (--user, --cert)"
                 .formatted(member, words))
         : new ArchiveException(
             Reason.STORE_UNAVAILABLE,

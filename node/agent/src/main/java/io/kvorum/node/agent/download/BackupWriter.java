@@ -49,16 +49,16 @@ final class BackupWriter implements AutoCloseable {
   }
 
   /// Writes a chunk. The last bytes may be the hash, so they are not digested until more arrive.
-  void write(ByteString piece) throws IOException {
+  void write(ByteString chunk) throws IOException {
     int before = (int) Math.min(bytes, tail.length);
-    byte[] all = new byte[before + piece.size()];
+    byte[] all = new byte[before + chunk.size()];
     System.arraycopy(tail, 0, all, 0, before);
-    piece.copyTo(all, before);
+    chunk.copyTo(all, before);
     int settled = Math.max(0, all.length - tail.length);
     hash.update(all, settled);
     System.arraycopy(all, settled, tail, 0, all.length - settled);
-    bytes += piece.size();
-    out.write(all, before, piece.size());
+    bytes += chunk.size();
+    out.write(all, before, chunk.size());
   }
 
   void finish() throws ClientFailure, IOException {

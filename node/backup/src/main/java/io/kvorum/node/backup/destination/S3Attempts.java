@@ -40,7 +40,7 @@ final class S3Attempts {
 
   private final String task;
   private final Timing timing;
-  private final long patientUntilNanos;
+  private final long retryUntilNanos;
   private int failures;
   private int slowFailures;
 
@@ -51,7 +51,7 @@ final class S3Attempts {
   S3Attempts(String task, Timing timing, Duration age) {
     this.task = task;
     this.timing = timing;
-    patientUntilNanos = System.nanoTime() + Math.min(age.toNanos(), timing.outage().toNanos());
+    retryUntilNanos = System.nanoTime() + Math.min(age.toNanos(), timing.outage().toNanos());
   }
 
   /// Repeats a request that sends no data until it succeeds.
@@ -105,11 +105,11 @@ final class S3Attempts {
           case TWICE -> ++slowFailures >= MAX_SLOW_FAILURES;
           case NEVER -> true;
         };
-    boolean isPatient =
+    boolean keepsRetrying =
         failure.kind() == Kind.UNAVAILABLE
             && failure.retry() != S3Failure.Retry.NEVER
-            && System.nanoTime() - patientUntilNanos < 0;
-    if ((last || failures >= MAX_ATTEMPTS) && !isPatient) {
+            && System.nanoTime() - retryUntilNanos < 0;
+    if ((last || failures >= MAX_ATTEMPTS) && !keepsRetrying) {
       String count =
           failure.kind() == Kind.UNAVAILABLE && failures > 1 ? " in " + failures + " attempts" : "";
       throw new DestinationException(

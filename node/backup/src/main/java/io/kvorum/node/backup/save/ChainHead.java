@@ -32,7 +32,7 @@ sealed interface ChainHead {
     }
   }
 
-  /// Judges the chain by the listing and by at most three manifests.
+  /// Checks the chain by the listing and by at most three manifests.
   static ChainHead of(Catalog catalog) {
     BackupName newest = catalog.newest().orElse(null);
     if (newest == null || newest.chain() == BackupName.NO_CHAIN) {

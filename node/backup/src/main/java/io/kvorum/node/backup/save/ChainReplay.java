@@ -100,7 +100,7 @@ public final class ChainReplay {
     try {
       catalog.recordDamage();
     } catch (DestinationException e) {
-      warnings.add("the damage could not be noted in the archive: " + e.getMessage());
+      warnings.add("the damage could not be recorded in the archive: " + e.getMessage());
     }
   }
 
@@ -111,7 +111,7 @@ public final class ChainReplay {
       catalog.recordEnd(backup.chain(), failure.text());
       catalog.recordDamage();
     } catch (DestinationException e) {
-      next = ". Make a full backup, since this could not be noted there: " + e.getMessage();
+      next = ". Make a full backup, since this could not be recorded there: " + e.getMessage();
     }
     return new ArchiveException(failure.reason(), failure.text() + next, failure);
   }

@@ -47,9 +47,9 @@ import software.amazon.awssdk.auth.credentials.SystemPropertyCredentialsProvider
 @Tag("tools")
 final class S3DestinationIT {
 
-  private static final Duration PATIENT = Duration.ofMinutes(3);
+  private static final Duration LONG_TIMEOUT = Duration.ofMinutes(3);
   private static final S3Attempts.Timing NO_PAUSES =
-      new S3Attempts.Timing(Duration.ofNanos(100), PATIENT, PATIENT, Duration.ZERO);
+      new S3Attempts.Timing(Duration.ofNanos(100), LONG_TIMEOUT, LONG_TIMEOUT, Duration.ZERO);
 
   private final S3Server server;
   private final Path bucket;
@@ -123,7 +123,7 @@ final class S3DestinationIT {
   }
 
   @Test
-  void writerThatComesBetweenLookAndWrite_isNotOverwritten() {
+  void writerThatComesBetweenReadAndWrite_isNotOverwritten() {
     for (int length : List.of(1, S3Upload.partBytes(1))) {
       Path file = objects.resolve("raced" + length);
       server
@@ -299,7 +299,8 @@ final class S3DestinationIT {
   @Test
   void silentEndpoint_isGivenUp() throws IOException {
     var hasty =
-        new S3Attempts.Timing(Duration.ofNanos(100), Duration.ofMillis(50), PATIENT, Duration.ZERO);
+        new S3Attempts.Timing(
+            Duration.ofNanos(100), Duration.ofMillis(50), LONG_TIMEOUT, Duration.ZERO);
     try (var silent = new ServerSocket(0, 10, InetAddress.ofLiteral("127.0.0.1"))) {
       S3Options there = at("http://127.0.0.1:" + silent.getLocalPort());
       var credentials = AwsBasicCredentials.create("a", "b");

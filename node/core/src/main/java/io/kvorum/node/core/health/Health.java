@@ -13,7 +13,7 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// One member's judgement of its own health, relative to the other voters.
+/// One member's assessment of its own health, relative to the other voters.
 ///
 /// It is degraded only while it has evidence that the others are a healthy majority without it.
 /// Silence is no evidence. So nothing happens when all are slow, when the quorum is lost, or among
@@ -45,8 +45,9 @@ public final class Health {
   /// A slowdown that begins this soon after a peer became degraded has probably come with its load.
   private static final int LOAD_MOVES_PERIODS = 30;
 
-  /// That excuse runs out, because it may be wrong. Each time the next lasts four times as long.
-  private static final int FIRST_EXCUSE_PERIODS = 300;
+  /// That grace period runs out, because it may be wrong. Each time the next lasts four times as
+  /// long.
+  private static final int FIRST_GRACE_PERIODS = 300;
 
   /// A shorter delay is never a symptom. It is just below one heartbeat, and one period of a CPU
   /// limit.
@@ -100,7 +101,7 @@ public final class Health {
   private long witnessedMillis = NEVER;
   private long peerDegradedMillis = NEVER;
   private long inheritedMillis;
-  private long excusePeriods = FIRST_EXCUSE_PERIODS;
+  private long gracePeriods = FIRST_GRACE_PERIODS;
   private long probedAtSyncs = -1;
 
   /// What the replica knows at a tick.
@@ -162,20 +163,20 @@ public final class Health {
     follow(situation);
     sampler.add(readings, situation.firstUnapplied());
     boolean isVoter = situation.membership().isVoter(self);
-    boolean judged = isVoter && situation.started() && links.size() >= quorum;
+    boolean assessed = isVoter && situation.started() && links.size() >= quorum;
     boolean endsPeriod = nowMillis - sampler.start().nowMillis() >= periodMillis;
-    boolean probes = endsPeriod && judged && maybeProbe(readings);
+    boolean probes = endsPeriod && assessed && maybeProbe(readings);
     if (endsPeriod) {
       endPeriod(readings);
     }
-    boolean wantsWitness = judged && isCutOff() && !isVouchedFor() && missesMajority();
+    boolean wantsWitness = assessed && isCutOff() && !isVouchedFor() && missesMajority();
     escalation.setWantsWitness(nowMillis, wantsWitness);
-    judge(judged, readings.lateMillis());
+    assess(assessed, readings.lateMillis());
     escalation.countStandstill(tickMillis, situation.progressed());
     return new Outcome(
         escalation.verdict(STANDSTILL_PERIODS * periodMillis),
         degradedMembers(),
-        isVoter && (endsPeriod || isAlertReportDue()) ? report(readings, judged) : Map.of(),
+        isVoter && (endsPeriod || isAlertReportDue()) ? report(readings, assessed) : Map.of(),
         probes,
         escalation.standstillMillis() >= periodMillis);
   }
@@ -236,9 +237,9 @@ public final class Health {
         inheritedMillis = nowMillis;
       }
     }
-    if (!inherited.isEmpty() && inheritedMillis < ago(excusePeriods)) {
+    if (!inherited.isEmpty() && inheritedMillis < ago(gracePeriods)) {
       inherited.clear();
-      excusePeriods *= 4;
+      gracePeriods *= 4;
     }
   }
 
@@ -291,9 +292,9 @@ public final class Health {
     return cutOffMillis() >= CUT_OFF_PERIODS * periodMillis;
   }
 
-  // ---- Judging
+  // ---- Assessment
 
-  private void judge(boolean judged, long lateMillis) {
+  private void assess(boolean assessed, long lateMillis) {
     Optional<Evidence> evidence = escalation.evidence();
     if (evidence.isEmpty()) {
       if (isCutOff()) {
@@ -301,10 +302,10 @@ public final class Health {
       } else {
         witnessedMillis = NEVER;
       }
-      escalation.maybeEnter(nowMillis, judged ? finding() : Optional.empty());
-    } else if (judged && othersStillServe(evidence.get())) {
+      escalation.maybeEnter(nowMillis, assessed ? finding() : Optional.empty());
+    } else if (assessed && othersStillServe(evidence.get())) {
       escalation.move(nowMillis, finding(), lingers(evidence.get().symptom()));
-    } else if (judged && finding().isPresent()) {
+    } else if (assessed && finding().isPresent()) {
       escalation.move(nowMillis, finding(), false);
     } else {
       escalation.leave(nowMillis);
@@ -427,7 +428,7 @@ public final class Health {
     return doubtedMillis >= ago(ALERT_PERIODS);
   }
 
-  private Map<MemberId, Report> report(Readings readings, boolean judged) {
+  private Map<MemberId, Report> report(Readings readings, boolean assessed) {
     reportedMillis = nowMillis;
     boolean degraded = escalation.evidence().isPresent();
     int healthy = (degraded ? 0 : 1) + count(FRESH_PERIODS, peer -> !peer.degraded());
@@ -440,7 +441,7 @@ public final class Health {
           new Report(
               degraded,
               isAlert(),
-              judged ? others : 0,
+              assessed ? others : 0,
               delaysFor(peer),
               readings.syncMillis(),
               sampler.peakMillicores(),

@@ -1,6 +1,6 @@
 package io.kvorum.node.core.health;
 
-/// A way of being half alive.
+/// A kind of gray failure.
 public enum Symptom {
   /// The member and the majority do not hear each other, in one direction or both.
   PARTITIONED,

@@ -5,7 +5,7 @@ import java.util.Arrays;
 /// One sample for each of the last periods. Missing samples count as 0.
 ///
 /// A member compares its own median with its peers' upper quartile. So when all slow down together,
-/// each sees the others' trouble before its own.
+/// each sees the others' problems before its own.
 final class Window {
   private static final int PERIODS = 15;
 
@@ -20,7 +20,7 @@ final class Window {
     Arrays.sort(sorted);
   }
 
-  /// The median, or the newest sample if that is less: trouble that has ended does not count.
+  /// The median, or the newest sample if that is less: a problem that has ended does not count.
   long lasting() {
     return Math.min(median(), samples[newest]);
   }

@@ -1,4 +1,4 @@
-/// Judges whether this member serves its clients much worse than its peers would.
+/// Assesses whether this member serves its clients much worse than its peers would.
 @NullMarked
 package io.kvorum.node.core.health;
 

@@ -310,7 +310,7 @@ public final class Lessor {
     while (!wheel.isEmpty() && wheel.firstKey() <= Math.floorDiv(now, SLOT_NANOS)) {
       for (LeaseClock clock : wheel.pollFirstEntry().getValue()) {
         if (isCurrent(clock)) {
-          lookAt(clock, now, checkpoints);
+          checkClock(clock, now, checkpoints);
         }
       }
     }
@@ -331,7 +331,7 @@ public final class Lessor {
     return clocks.get(clock.id()) == clock;
   }
 
-  private void lookAt(LeaseClock clock, long now, List<Remaining> checkpoints) {
+  private void checkClock(LeaseClock clock, long now, List<Remaining> checkpoints) {
     if (pinned.contains(clock.id())) {
       clock.extendTo(now + PIN_NANOS);
       clock.checkpointAt(Long.MAX_VALUE);
@@ -363,16 +363,16 @@ public final class Lessor {
 
   /// Tenants take turns, because one of them can let leases expire faster than they are revoked.
   private List<LeaseClock> nextToRevoke(long now) {
-    record Turn(int round, LeaseClock clock) {}
+    record Expiry(int round, LeaseClock clock) {}
     var rounds = new TreeMap<Integer, Integer>();
-    var turns = new ArrayList<Turn>();
+    var expiries = new ArrayList<Expiry>();
     revoking.forEach((clock, due) -> {
       if (due <= now && rounds.getOrDefault(clock.tenantHash, 0) < MAX_REVOKES_PER_TICK) {
-        turns.add(new Turn(rounds.merge(clock.tenantHash, 1, Integer::sum), clock));
+        expiries.add(new Expiry(rounds.merge(clock.tenantHash, 1, Integer::sum), clock));
       }
     });
-    turns.sort(Comparator.comparingInt(Turn::round));
-    return turns.stream().limit(MAX_REVOKES_PER_TICK).map(Turn::clock).toList();
+    expiries.sort(Comparator.comparingInt(Expiry::round));
+    return expiries.stream().limit(MAX_REVOKES_PER_TICK).map(Expiry::clock).toList();
   }
 
   private long secondsLeft(LeaseClock clock, long now) {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// Walks the records of one segment from a given offset up to a limit, reading ahead in a window.
 final class RecordCursor {
 
-  /// A larger record is read in pieces, so that passing over it needs little memory.
+  /// A larger record is read in chunks, so that passing over it needs little memory.
   private static final int MAX_WINDOW_BYTES = 3 << 20;
 
   private final SegmentFile file;
@@ -43,7 +43,7 @@ final class RecordCursor {
 
   BatchHead head() {
     if (head == null) {
-      throw Invariant.unreachable("the cursor stands at no record");
+      throw Invariant.unreachable("the cursor is at no record");
     }
     return head;
   }
@@ -76,11 +76,11 @@ final class RecordCursor {
 
   private byte[] data(int at, int length) {
     var data = ByteBuffer.allocate(length);
-    Invariant.check(readPieces(at, length, data::put), "a valid record can be read again");
+    Invariant.check(readChunks(at, length, data::put), "a valid record can be read again");
     return data.array();
   }
 
-  private boolean readPieces(int from, int length, Consumer<ByteBuffer> consumer) {
+  private boolean readChunks(int from, int length, Consumer<ByteBuffer> consumer) {
     for (int done = 0; done < length; done += MAX_WINDOW_BYTES) {
       int bytes = Math.min(MAX_WINDOW_BYTES, length - done);
       if (!load(from + done, bytes)) {
@@ -101,7 +101,7 @@ final class RecordCursor {
     BatchHead found = headAtOffset();
     var crc = new CRC32C();
     if (found == null
-        || !readPieces(offset + BatchHead.BYTES, found.bodyBytes(), crc::update)
+        || !readChunks(offset + BatchHead.BYTES, found.bodyBytes(), crc::update)
         || (int) crc.getValue() != found.bodyCrc()) {
       return false;
     }

@@ -201,7 +201,7 @@ final class Leader implements Role {
     }
     Optional<String> problem = raft.membership().problemWith(change);
     if (problem.isPresent()) {
-      return new ProposeOutcome.Unfit(problem.get());
+      return new ProposeOutcome.InvalidChange(problem.get());
     }
     byte[] data = change.encode();
     if (!unsettled.canTake(Entry.sizeOf(data))) {

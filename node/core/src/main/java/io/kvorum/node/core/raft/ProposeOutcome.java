@@ -25,5 +25,5 @@ public sealed interface ProposeOutcome {
   record ChangePending() implements ProposeOutcome {}
 
   /// The change is invalid for the current membership.
-  record Unfit(String problem) implements ProposeOutcome {}
+  record InvalidChange(String problem) implements ProposeOutcome {}
 }

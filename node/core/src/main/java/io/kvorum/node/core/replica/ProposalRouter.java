@@ -146,7 +146,7 @@ final class ProposalRouter {
       if (!waiting.done && (waiting.onlyInTerm == 0 || leadsIn(waiting.onlyInTerm))) {
         switch (raft.proposeMembership(MembershipChange.decode(waiting.data))) {
           case ProposeOutcome.Accepted _ -> waiting.proposed(raft.term(), 0);
-          case ProposeOutcome.Unfit _ -> rejectInvalidChange(waiting, cluster);
+          case ProposeOutcome.InvalidChange _ -> rejectInvalidChange(waiting, cluster);
           case ProposeOutcome.ChangePending _,
               ProposeOutcome.NotLeader _,
               ProposeOutcome.TooManyRequests _,

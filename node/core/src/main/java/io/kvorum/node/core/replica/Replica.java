@@ -83,10 +83,10 @@ public final class Replica {
   private boolean removed;
   private Verdict verdict = Verdict.HEALTHY;
 
-  /// Whether the leader's heartbeat, or a reply to its own, has come since the last judgement.
+  /// Whether the leader's heartbeat, or a reply to its own, has come since the last assessment.
   private boolean inContact;
 
-  /// Whether an entry was applied, or anybody's read was served, since the last judgement.
+  /// Whether an entry was applied, or anybody's read was served, since the last assessment.
   private boolean progressed;
 
   /// The index of the last snapshot handed to the apply stage.
@@ -396,8 +396,8 @@ public final class Replica {
     health.receive(from, report, arrivalMillis);
   }
 
-  /// Judges this member's health. The driver calls it with every tick.
-  public void judge(Readings readings) {
+  /// Assesses this member's health. The driver calls it with every tick.
+  public void assessHealth(Readings readings) {
     if (stopped) {
       return;
     }

@@ -123,7 +123,7 @@ final class HealthTest {
   }
 
   @Test
-  void clients_areSentAwayAgainForAMinute() {
+  void clients_areDrainedAgainForAMinute() {
     degrade(third);
     var seconds = new ArrayList<Integer>();
     for (int passed = 1; passed < 300; passed++) {

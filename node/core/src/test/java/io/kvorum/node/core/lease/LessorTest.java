@@ -83,7 +83,7 @@ class LessorTest {
   }
 
   @Test
-  void leaseGrantedAnewBehindASnapshotRunsForItsOwnTime() {
+  void leaseGrantedAgainBehindASnapshotRunsForItsOwnTime() {
     apply(new Command.LeaseGrant(7, 5));
     Lessor lessor;
     try (ReadView view = kv.view()) {

@@ -70,7 +70,7 @@ class LogDamageTest {
   }
 
   @Test
-  void largeEntries_areCheckedInPieces_andForgottenOnceApplied() {
+  void largeEntries_areCheckedInChunks_andForgottenOnceApplied() {
     var random = new SplittableRandom(1);
     var disk = new SimulatedDisk(random);
     var options = new LogOptions(1024, 1024, 0, 1 << 20);

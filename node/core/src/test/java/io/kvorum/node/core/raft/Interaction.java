@@ -15,7 +15,8 @@ import java.util.stream.Stream;
 /// takes 9 + n ticks. After each command members hand their Readies to the log stage and the wire,
 /// and then wait; `stabilize` delivers until nothing moves.
 ///
-/// - `found 1 2 3 [learners 4] [setting=value]`: members that begin together after position 1/1.
+/// - `bootstrap 1 2 3 [learners 4] [setting=value]`: members that begin together after position
+///   1/1.
 /// - `join 4`: a member that begins with nothing.
 /// - `campaign n`, `tick n [count]`, `propose n word…`, `fill n count bytes`, `read n context`,
 ///   `transfer n target`, `change n add-voter|add-learner|promote|remove|update m`, `unreachable n
@@ -55,7 +56,7 @@ final class Interaction implements Golden.Interpreter {
 
   private void perform(String name, List<String> args) {
     switch (name) {
-      case "found" -> found(args);
+      case "bootstrap" -> bootstrap(args);
       case "join" -> add(id(args, 0), Membership.EMPTY, LogPosition.ZERO, List.of());
       case "deliver" -> deliver(args.isEmpty() ? "" : args.getFirst(), true);
       case "lose" -> deliver(args.isEmpty() ? "" : args.getFirst(), false);
@@ -70,7 +71,7 @@ final class Interaction implements Golden.Interpreter {
     }
   }
 
-  private void found(List<String> args) {
+  private void bootstrap(List<String> args) {
     List<MemberId> voters = new ArrayList<>();
     List<MemberId> learners = new ArrayList<>();
     List<MemberId> target = voters;

@@ -127,7 +127,7 @@ public final class Inspection {
     for (Path own : List.of(data, directory.directories().log())) {
       if (real(path).startsWith(real(own))) {
         throw OfflineFailure.invalid(
-            "%s lies in %s, which must stay unchanged: choose a place outside it"
+            "%s is inside %s, which must stay unchanged: choose a place outside it"
                 .formatted(path, own));
       }
     }

@@ -167,7 +167,7 @@ public final class Restore {
         removeCompacted(store);
       }
       progress.begin("syncing the data directory");
-      InitialState.found(KvStateMachine.open(store), store, member.initialMembers());
+      InitialState.bootstrap(KvStateMachine.open(store), store, member.initialMembers());
       return result;
     } finally {
       holder.close();

@@ -60,7 +60,7 @@ public record BoltBucket(String name, BoltTotals totals, Supplier<BoltRows> rows
 
     private Map.Entry<byte[], byte[]> here() {
       if (row == null) {
-        throw new IllegalStateException("the walk stands on no row");
+        throw new IllegalStateException("the cursor is at no row");
       }
       return row;
     }

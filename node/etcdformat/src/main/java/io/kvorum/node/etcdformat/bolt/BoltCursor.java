@@ -100,7 +100,7 @@ final class BoltCursor implements BoltEntries {
   @Override
   public byte[] key() {
     if (key == null) {
-      throw new IllegalStateException("the walk stands on no entry");
+      throw new IllegalStateException("the cursor is at no entry");
     }
     return key;
   }

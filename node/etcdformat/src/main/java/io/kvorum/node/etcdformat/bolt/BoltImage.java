@@ -31,10 +31,10 @@ public final class BoltImage {
   /// In a free list's header, this count means that the real count precedes the first id.
   private static final int MANY = 0xFFFF;
 
-  /// Receives the file's bytes piece by piece, and takes ownership of each array.
+  /// Receives the file's bytes chunk by chunk, and takes ownership of each array.
   @FunctionalInterface
   public interface Sink {
-    /// Receives the next piece: the first `length` bytes of the array.
+    /// Receives the next chunk: the first `length` bytes of the array.
     void accept(byte[] bytes, int length);
   }
 

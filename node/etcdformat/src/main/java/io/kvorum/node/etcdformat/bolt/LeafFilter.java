@@ -23,7 +23,7 @@ public final class LeafFilter {
   private long droppedUpTo = -1;
 
   /// @param rest the stream from which the caller reads the pages
-  /// @param isUnneeded judges a leaf by its first key
+  /// @param isUnneeded tests a leaf by its first key
   public LeafFilter(BufferedInputStream rest, Predicate<byte[]> isUnneeded) {
     this.rest = rest;
     this.isUnneeded = isUnneeded;

@@ -56,7 +56,7 @@ public record SrvTarget(int priority, int weight, int port, String host)
         return target;
       }
     }
-    throw new IllegalStateException("a ticket nobody sold");
+    throw new IllegalStateException("the weights select no target");
   }
 
   @Override

@@ -14,7 +14,7 @@ public final class CpuLimit {
 
   public static final int ONE_CPU_MILLICORES = 1_000;
 
-  /// Throttling is judged over this many periods of the scheduler, which are usually 100 ms.
+  /// Throttling is measured over this many periods of the scheduler, which are usually 100 ms.
   private static final long WINDOW_PERIODS = 200;
 
   /// The shares of throttled periods above which throttling begins, and goes on.
@@ -29,8 +29,8 @@ public final class CpuLimit {
   /// The limit at the start; 0 if there was none.
   private final int millicores;
 
-  private long judgedPeriods;
-  private long judgedThrottled;
+  private long countedPeriods;
+  private long countedThrottled;
   private boolean isThrottled;
 
   private CpuLimit(Path group) {
@@ -79,12 +79,12 @@ public final class CpuLimit {
   /// The present limit if it has lately held the process back, and otherwise 0.
   public synchronized int throttlingMillicores() {
     List<String> stat = millicores == 0 ? List.of() : words(group.resolve("cpu.stat"));
-    long periods = number(stat, stat.indexOf("nr_periods") + 1) - judgedPeriods;
-    long throttled = number(stat, stat.indexOf("nr_throttled") + 1) - judgedThrottled;
+    long periods = number(stat, stat.indexOf("nr_periods") + 1) - countedPeriods;
+    long throttled = number(stat, stat.indexOf("nr_throttled") + 1) - countedThrottled;
     if (periods >= WINDOW_PERIODS) {
       isThrottled = throttled > periods * (isThrottled ? GO_ON_SHARE : BEGIN_SHARE);
-      judgedPeriods += periods;
-      judgedThrottled += throttled;
+      countedPeriods += periods;
+      countedThrottled += throttled;
     }
     return isThrottled ? millicores(group) : 0;
   }

@@ -60,19 +60,19 @@ final class Chain {
   private final Map<String, Made> made = new LinkedHashMap<>();
   private long serial = 1;
 
-  private record Made(Wish wish, X500Name name, KeyPair key, X509Certificate certificate) {}
+  private record Made(Spec spec, X500Name name, KeyPair key, X509Certificate certificate) {}
 
   /// The words of a line.
-  private record Wish(String name, Map<String, String> words) {
+  private record Spec(String name, Map<String, String> words) {
 
-    static Wish of(String line) {
+    static Spec of(String line) {
       var words = new LinkedHashMap<String, String>();
       String[] parts = line.trim().split("\\s+");
       for (String part : List.of(parts).subList(1, parts.length)) {
         int equals = part.indexOf('=');
         words.put(equals < 0 ? part : part.substring(0, equals), part.substring(equals + 1));
       }
-      return new Wish(parts[0], words);
+      return new Spec(parts[0], words);
     }
 
     boolean has(String word) {
@@ -94,11 +94,11 @@ final class Chain {
     Made above = null;
     List<String> lines = List.of(text.split(" ; ", -1));
     for (String line : lines) {
-      Wish wish = Wish.of(line);
-      wish.words().putIfAbsent("basic", line.equals(lines.getLast()) ? "no" : "yes");
-      Made issuer = wish.has("by") ? made.get(wish.get("by", "")) : above;
-      above = make(wish, issuer);
-      made.put(wish.name(), above);
+      Spec spec = Spec.of(line);
+      spec.words().putIfAbsent("basic", line.equals(lines.getLast()) ? "no" : "yes");
+      Made issuer = spec.has("by") ? made.get(spec.get("by", "")) : above;
+      above = make(spec, issuer);
+      made.put(spec.name(), above);
     }
   }
 
@@ -108,7 +108,7 @@ final class Chain {
 
   private List<X509Certificate> certificates(String word) {
     return made.values().stream()
-        .filter(one -> one.wish().has(word))
+        .filter(one -> one.spec().has(word))
         .map(Made::certificate)
         .toList();
   }
@@ -116,7 +116,7 @@ final class Chain {
   List<X509Certificate> shown() {
     var shown = new ArrayList<X509Certificate>();
     for (Made one : made.values()) {
-      if (one.equals(last()) || !(one.wish().has("trusted") || one.wish().has("hidden"))) {
+      if (one.equals(last()) || !(one.spec().has("trusted") || one.spec().has("hidden"))) {
         shown.addFirst(one.certificate());
       }
     }
@@ -131,26 +131,26 @@ final class Chain {
     return List.copyOf(made.values()).getLast();
   }
 
-  private Made make(Wish wish, @Nullable Made issuer) throws Exception {
-    KeyPair key = key(wish.get("key", "EC"));
-    X500Name subject = subject(wish);
+  private Made make(Spec spec, @Nullable Made issuer) throws Exception {
+    KeyPair key = key(spec.get("key", "EC"));
+    X500Name subject = subject(spec);
     X500Name issuerName = issuer == null ? subject : issuer.name();
-    var from = day(wish.get("from", "-10"));
-    var until = day(wish.get("until", "10"));
+    var from = day(spec.get("from", "-10"));
+    var until = day(spec.get("until", "10"));
     var publicKey = SubjectPublicKeyInfo.getInstance(key.getPublic().getEncoded());
-    ContentSigner signer = signer(wish, issuer == null ? key : issuer.key());
+    ContentSigner signer = signer(spec, issuer == null ? key : issuer.key());
     BigInteger number = BigInteger.valueOf(serial++);
     var certificate =
-        wish.has("v1")
+        spec.has("v1")
             ? new X509v1CertificateBuilder(issuerName, number, from, until, subject, publicKey)
                 .build(signer)
             : extended(
                     new X509v3CertificateBuilder(
                         issuerName, number, from, until, subject, publicKey),
-                    wish)
+                    spec)
                 .build(signer);
     return new Made(
-        wish, subject, key, new JcaX509CertificateConverter().getCertificate(certificate));
+        spec, subject, key, new JcaX509CertificateConverter().getCertificate(certificate));
   }
 
   private KeyPair key(String kind) throws Exception {
@@ -174,17 +174,17 @@ final class Chain {
     return generator.generateKeyPair();
   }
 
-  private X500Name subject(Wish wish) {
+  private X500Name subject(Spec spec) {
     var name = new X500NameBuilder(BCStyle.INSTANCE);
-    if (wish.has("nameless")) {
+    if (spec.has("nameless")) {
       NamelessCertificates.install();
       return name.build();
     }
     if (!organization.isEmpty()) {
       name.addRDN(BCStyle.O, organization);
     }
-    String called = wish.get("called", wish.name());
-    return wish.has("printable")
+    String called = spec.get("called", spec.name());
+    return spec.has("printable")
         ? name.addRDN(BCStyle.CN, new DERPrintableString(called)).build()
         : name.addRDN(BCStyle.CN, called).build();
   }
@@ -193,8 +193,8 @@ final class Chain {
     return Date.from(Instant.now().plus(Duration.ofDays(Long.parseLong(days))));
   }
 
-  private static ContentSigner signer(Wish wish, KeyPair key) throws Exception {
-    String hash = wish.get("sign", "SHA256");
+  private static ContentSigner signer(Spec spec, KeyPair key) throws Exception {
+    String hash = spec.get("sign", "SHA256");
     String algorithm =
         switch (key.getPrivate().getAlgorithm()) {
           case "RSA" ->
@@ -205,9 +205,9 @@ final class Chain {
     return new JcaContentSignerBuilder(algorithm).setProvider(PROVIDER).build(key.getPrivate());
   }
 
-  private static X509v3CertificateBuilder extended(X509v3CertificateBuilder builder, Wish wish)
+  private static X509v3CertificateBuilder extended(X509v3CertificateBuilder builder, Spec spec)
       throws Exception {
-    switch (wish.get("basic", "")) {
+    switch (spec.get("basic", "")) {
       case "none" -> {}
       case "no" ->
           builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(false));
@@ -217,33 +217,33 @@ final class Chain {
           builder.addExtension(
               Extension.basicConstraints, true, new BasicConstraints(Integer.parseInt(length)));
     }
-    if (wish.has("keyusage")) {
-      boolean signsCertificates = wish.get("keyusage", "").equals("cert");
+    if (spec.has("keyusage")) {
+      boolean signsCertificates = spec.get("keyusage", "").equals("cert");
       builder.addExtension(
           Extension.keyUsage,
           true,
           new KeyUsage(signsCertificates ? KeyUsage.keyCertSign : KeyUsage.digitalSignature));
     }
-    if (wish.has("usages")) {
+    if (spec.has("usages")) {
       builder.addExtension(
           Extension.extendedKeyUsage,
           false,
           new ExtendedKeyUsage(
-              wish.list("usages").stream().map(Chain::usage).toArray(KeyPurposeId[]::new)));
+              spec.list("usages").stream().map(Chain::usage).toArray(KeyPurposeId[]::new)));
     }
-    if (wish.has("names")) {
+    if (spec.has("names")) {
       builder.addExtension(
           Extension.subjectAlternativeName,
           false,
           new GeneralNames(
-              wish.list("names").stream().map(Chain::name).toArray(GeneralName[]::new)));
+              spec.list("names").stream().map(Chain::name).toArray(GeneralName[]::new)));
     }
-    if (wish.has("permits") || wish.has("excludes")) {
-      builder.addExtension(Extension.nameConstraints, !wish.has("lax"), constraints(wish));
+    if (spec.has("permits") || spec.has("excludes")) {
+      builder.addExtension(Extension.nameConstraints, !spec.has("lax"), constraints(spec));
     }
-    if (wish.has("critical")) {
+    if (spec.has("critical")) {
       builder.addExtension(
-          new ASN1ObjectIdentifier(wish.get("critical", "")), true, DERNull.INSTANCE);
+          new ASN1ObjectIdentifier(spec.get("critical", "")), true, DERNull.INSTANCE);
     }
     return builder;
   }
@@ -273,12 +273,12 @@ final class Chain {
   }
 
   /// Bouncy Castle's own class cannot write an empty list, as in `permits=`.
-  private static DERSequence constraints(Wish wish) {
+  private static DERSequence constraints(Spec spec) {
     var lists = new ASN1EncodableVector();
     for (String word : List.of("permits", "excludes")) {
-      if (wish.has(word)) {
+      if (spec.has(word)) {
         GeneralSubtree[] subtrees =
-            wish.list(word).stream()
+            spec.list(word).stream()
                 .filter(text -> !text.isEmpty())
                 .map(Chain::name)
                 .map(GeneralSubtree::new)

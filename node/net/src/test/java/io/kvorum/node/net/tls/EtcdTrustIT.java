@@ -38,7 +38,7 @@ final class EtcdTrustIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  /// With it a handshake ends only when both sides have judged.
+  /// With it a handshake ends only when both sides have verified it.
   private static final String PROTOCOL = "TLSv1.2";
 
   /// What a certificate of a generated chain may be.
@@ -76,13 +76,13 @@ final class EtcdTrustIT {
   @TempDir Path directory;
 
   @Test
-  void etcd_judgesAsWritten() throws Exception {
+  void etcd_verifiesAsWritten() throws Exception {
     List<String> lines = Files.readAllLines(Path.of("src/test/resources/golden/as-etcd.txt"));
     compare(lines.stream().filter(line -> line.matches("(client|server) .*")).toList());
   }
 
   @Test
-  void etcd_judgesGeneratedChainsAlike() {
+  void etcd_verifiesGeneratedChainsAlike() {
     Seeds.forEach(
         1,
         random -> {
@@ -133,7 +133,7 @@ final class EtcdTrustIT {
             one.host() == null
                 ? takesClient(address, one.chain())
                 : takesServer(one.host(), one.chain());
-        String ours = one.judgement();
+        String ours = one.verdict();
         if (taken != ours.equals(PresentedCertificates.TAKEN)) {
           differences.add(
               "%s: etcd: %s, here: %s".formatted(one.line(), taken ? "taken" : "rejected", ours));
@@ -170,7 +170,7 @@ final class EtcdTrustIT {
       Program.Launch get =
           Program.command("etcdctl", "get", "k", "--cacert=" + directory.resolve("ca.crt"))
               .with("--endpoints=https://" + host + ":" + listener.getLocalPort())
-              .patient();
+              .withLongTimeouts();
       try (Program _ = get.start();
           var socket = (SSLSocket) listener.accept()) {
         return shakesHands(socket);
@@ -192,17 +192,17 @@ final class EtcdTrustIT {
   private static SSLContext context(Chain chain) throws Exception {
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(
-        new KeyManager[] {new Shower(chain)},
+        new KeyManager[] {new FixedKeyManager(chain)},
         new TrustManager[] {Trust.anyCertificate(_ -> {})},
         new SecureRandom());
     return context;
   }
 
   /// Shows the chain, whoever the other side says it trusts.
-  private static final class Shower extends X509ExtendedKeyManager {
+  private static final class FixedKeyManager extends X509ExtendedKeyManager {
     private final Chain chain;
 
-    Shower(Chain chain) {
+    FixedKeyManager(Chain chain) {
       this.chain = chain;
     }
 

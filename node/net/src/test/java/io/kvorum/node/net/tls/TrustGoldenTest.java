@@ -29,8 +29,7 @@ final class TrustGoldenTest {
         () ->
             command -> {
               String line = command.name() + " " + String.join(" ", command.args());
-              return TIME.matcher(PresentedCertificates.of(line, "").judgement())
-                  .replaceAll("TIME");
+              return TIME.matcher(PresentedCertificates.of(line, "").verdict()).replaceAll("TIME");
             });
   }
 
@@ -38,9 +37,9 @@ final class TrustGoldenTest {
   void namelessCertificate_mayBeSignedWithPss_butNotWithSha1() throws Exception {
     String line = "client ca trusted key=RSA2048 ; leaf nameless names=DNS:a.example sign=";
 
-    assertThat(PresentedCertificates.of(line + "SHA256PSS", "").judgement())
+    assertThat(PresentedCertificates.of(line + "SHA256PSS", "").verdict())
         .isEqualTo(PresentedCertificates.TAKEN);
-    assertThat(PresentedCertificates.of(line + "SHA1PSS", "").judgement()).contains("insecure");
+    assertThat(PresentedCertificates.of(line + "SHA1PSS", "").verdict()).contains("insecure");
   }
 
   @Test

@@ -5,8 +5,8 @@ import io.kvorum.node.transport.limits.ConnectionMemory;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
-/// What piles up behind a piece that a client has not taken: a window in the proxy, and the next
-/// pieces in the member. The member counts those against the one connection that all clients share,
+/// What piles up behind a chunk that a client has not taken: a window in the proxy, and the next
+/// chunks in the member. The member counts those against the one connection that all clients share,
 /// so only a few responses may stall. Confined to the client's event loop.
 final class ChunkBacklog {
   static final int MAX_STALLED = 16;
@@ -28,7 +28,7 @@ final class ChunkBacklog {
     this.breakOff = breakOff;
   }
 
-  /// Any thread may call this, before it writes a piece.
+  /// Any thread may call this, before it writes a chunk.
   void offered() {
     client.execute(() -> {
       if (!closed) {

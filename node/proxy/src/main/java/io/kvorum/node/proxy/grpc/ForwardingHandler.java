@@ -55,11 +55,11 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
     private volatile @Nullable ClientCall<RawMessage, RawMessage> member;
 
     /// Null if the response must come whole.
-    private final @Nullable ResponseChunks pieces =
+    private final @Nullable ResponseChunks chunks =
         limits.maySplit(method) ? ResponseChunks.OF_CALL.get() : null;
 
     private final ChunkBacklog backlog =
-        limits.backlog(() -> Objects.requireNonNull(pieces).reject());
+        limits.backlog(() -> Objects.requireNonNull(chunks).reject());
 
     /// Whether the call is closed or cancelled.
     private final AtomicBoolean over = new AtomicBoolean();
@@ -81,7 +81,7 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
       ClientCall<RawMessage, RawMessage> open = member;
       if (open == null) {
         headers.discardAll(ResponseChunks.SPLIT);
-        if (pieces != null) {
+        if (chunks != null) {
           headers.put(ResponseChunks.SPLIT, "true");
         }
         open =
@@ -194,10 +194,10 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
     private final class Answers extends ClientCall.Listener<RawMessage> {
       private final ClientCall<RawMessage, RawMessage> open;
 
-      /// Takes the messages, if they are the pieces of one.
+      /// Takes the messages, if they are the chunks of one.
       private @Nullable ResponseChunks joined;
 
-      /// The trailers must not overtake the last piece.
+      /// The trailers must not overtake the last chunk.
       private CompletableFuture<Boolean> lastSent = CompletableFuture.completedFuture(true);
 
       Answers(ClientCall<RawMessage, RawMessage> open) {
@@ -210,15 +210,15 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
           return;
         }
         String length = answered.get(ResponseChunks.SPLIT);
-        if (pieces == null || length == null) {
+        if (chunks == null || length == null) {
           client.sendHeaders(answered);
         } else if (Integer.parseInt(length) > limits.maxBytes()) {
           end(
               Status.RESOURCE_EXHAUSTED.withDescription(
                   "gRPC message exceeds maximum size %d: %s".formatted(limits.maxBytes(), length)));
         } else {
-          joined = pieces;
-          pieces.begin(Integer.parseInt(length));
+          joined = chunks;
+          chunks.begin(Integer.parseInt(length));
         }
       }
 

@@ -322,7 +322,7 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
     }
     int staying = leases.isEmpty() ? 0 : MAX_IDLE;
     while (idle.size() > staying) {
-      idle.removeLast().close("nobody renews any more");
+      idle.removeLast().close("no renewals are left");
     }
     if (leases.isEmpty()) {
       closed.accept(this);

@@ -171,7 +171,7 @@ final class MemberWatchStream {
   void close() {
     if (!closed) {
       forget();
-      call.cancel("nobody watches any more", null);
+      call.cancel("no watchers are left", null);
     }
   }
 

@@ -30,7 +30,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/// The proxy's HTTP pages. `/health`, `/metrics` and `/version` report on the members;
+/// The proxy's HTTP endpoints. `/health`, `/metrics` and `/version` report on the members;
 /// `/proxy/health` and `/proxy/metrics` report on the proxy.
 final class ProxyHttpHandler implements HttpHandler {
 

@@ -11,12 +11,12 @@ import java.io.SequenceInputStream;
 import java.io.UncheckedIOException;
 
 /// A serialized message that the proxy has not parsed. Many clients can share its bytes, each with
-/// a different piece inserted.
+/// a different part inserted.
 ///
-/// @param cut where the piece begins
-/// @param piece replaces the bytes from `cut` to `rest`
+/// @param cut where that part begins
+/// @param replacement replaces the bytes from `cut` to `rest`
 @SuppressWarnings("ArrayRecordComponent") // shared, and never modified
-record RawMessage(byte[] bytes, int cut, byte[] piece, int rest) {
+record RawMessage(byte[] bytes, int cut, byte[] replacement, int rest) {
 
   static final byte[] NOTHING = {};
 
@@ -28,7 +28,7 @@ record RawMessage(byte[] bytes, int cut, byte[] piece, int rest) {
   }
 
   int length() {
-    return cut + piece.length + bytes.length - rest;
+    return cut + replacement.length + bytes.length - rest;
   }
 
   private static final class Marshaller implements MethodDescriptor.Marshaller<RawMessage> {
@@ -65,7 +65,7 @@ record RawMessage(byte[] bytes, int cut, byte[] piece, int rest) {
           new SequenceInputStream(
               new SequenceInputStream(
                   new ByteArrayInputStream(raw.bytes, 0, raw.cut),
-                  new ByteArrayInputStream(raw.piece)),
+                  new ByteArrayInputStream(raw.replacement)),
               new ByteArrayInputStream(raw.bytes, raw.rest, raw.bytes.length - raw.rest));
     }
 
@@ -91,7 +91,7 @@ record RawMessage(byte[] bytes, int cut, byte[] piece, int rest) {
     @Override
     public int drainTo(OutputStream target) throws IOException {
       target.write(raw.bytes, 0, raw.cut);
-      target.write(raw.piece);
+      target.write(raw.replacement);
       target.write(raw.bytes, raw.rest, raw.bytes.length - raw.rest);
       left = 0;
       return raw.length();

@@ -10,10 +10,10 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
-/// Keeps the members' responses within the proxy's memory. A large read passes in pieces if it can.
+/// Keeps the members' responses within the proxy's memory. A large read passes in chunks if it can.
 /// Other responses are held whole, and fail their calls if too much arrives at once.
 final class ResponseLimits {
-  /// A message up to this size always passes, and so does every piece.
+  /// A message up to this size always passes, and so does every chunk.
   private static final int SMALL_BYTES = 256 << 10;
 
   private static final Status NO_ROOM =
@@ -42,7 +42,7 @@ final class ResponseLimits {
     return maxBytes;
   }
 
-  /// Pieces are not parsed. A namespace needs that, and so does the cache after a write.
+  /// Chunks are not parsed. A namespace needs that, and so does the cache after a write.
   boolean maySplit(MethodDescriptor<?, ?> method) {
     return namespace.isEmpty()
         && !method.getFullMethodName().equals(KVGrpc.getDeleteRangeMethod().getFullMethodName());

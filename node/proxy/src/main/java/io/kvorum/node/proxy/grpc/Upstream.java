@@ -38,7 +38,7 @@ final class Upstream implements AutoCloseable {
   private static final int MAX_METADATA_BYTES = 64 << 10;
 
   /// Round robin with health checks. A member without the health service counts as healthy.
-  private static final Map<String, ?> IN_TURN =
+  private static final Map<String, ?> ROUND_ROBIN =
       Map.of(
           "loadBalancingConfig",
           List.of(Map.of("round_robin", Map.of())),
@@ -64,7 +64,7 @@ final class Upstream implements AutoCloseable {
             .channelType(
                 loops.nativeTransport() ? EpollSocketChannel.class : NioSocketChannel.class)
             .directExecutor()
-            .defaultServiceConfig(IN_TURN)
+            .defaultServiceConfig(ROUND_ROBIN)
             .disableServiceConfigLookUp()
             .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
             .withOption(ChannelOption.TCP_NODELAY, true)

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/// Fetches an HTTP page from the first member that responds, and returns it unchanged.
+/// Sends an HTTP GET to the first member that responds, and returns it unchanged.
 final class UpstreamHttpClient {
 
   private static final Duration BOUND = Duration.ofSeconds(5);

@@ -15,7 +15,7 @@ final class EndpointBalancer {
   private final Set<Endpoint> failed = new LinkedHashSet<>();
 
   /// The number of picks so far.
-  private long turns;
+  private long picks;
 
   EndpointBalancer(List<Preferred> all) {
     this.all = List.copyOf(all);
@@ -27,16 +27,16 @@ final class EndpointBalancer {
     if (best.isEmpty()) {
       best = all;
     }
-    long turn = turns++;
+    long pickNumber = picks++;
     long total = best.stream().mapToLong(EndpointBalancer::share).sum();
-    long ticket = turn % total;
+    long ticket = pickNumber % total;
     for (Preferred remote : best) {
       ticket -= share(remote);
       if (ticket < 0) {
         return remote.endpoint();
       }
     }
-    throw new IllegalStateException("a turn of nobody");
+    throw new IllegalStateException("the weights select no endpoint");
   }
 
   private List<Preferred> best() {

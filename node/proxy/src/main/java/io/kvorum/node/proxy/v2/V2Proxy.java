@@ -264,8 +264,8 @@ public final class V2Proxy implements HttpHandler, AutoCloseable {
         var written = new Semaphore(0);
         var buffer = new byte[BUFFER_BYTES];
         for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
-          ByteBuf piece = Unpooled.copiedBuffer(buffer, 0, read);
-          reply.memory().execute(() -> reply.write(piece, written::release));
+          ByteBuf chunk = Unpooled.copiedBuffer(buffer, 0, read);
+          reply.memory().execute(() -> reply.write(chunk, written::release));
           written.acquire();
         }
         reply.memory().execute(reply::end);

@@ -37,7 +37,7 @@ final class ForwardingHandlerTest {
 
   /// Go's client ignores trailers in the middle of a message.
   @Test
-  void memberLostBetweenPieces_rejectsTheStream() {
+  void memberLostBetweenChunks_rejectsTheStream() {
     var reply = new ProxyFixture.ReplyListener<TxnResponse>();
     KVGrpc.newStub(proxy.channel()).txn(TxnRequest.getDefaultInstance(), reply);
     assertThat(reply.awaitEnd().toString()).contains("UNAVAILABLE", "REFUSED_STREAM");

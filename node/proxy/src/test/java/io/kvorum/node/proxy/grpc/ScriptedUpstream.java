@@ -75,7 +75,7 @@ final class ScriptedUpstream implements AutoCloseable {
           NettyServerBuilder.forAddress(new InetSocketAddress(address, PORT))
               .addService(new Leases(renewing))
               .addService(new Watches())
-              .addService(ServerInterceptors.intercept(new Keys(), new BrokenPieces()))
+              .addService(ServerInterceptors.intercept(new Keys(), new BrokenChunks()))
               .addService(new HealthStatusManager().getHealthService())
               .build()
               .start();
@@ -316,8 +316,8 @@ final class ScriptedUpstream implements AutoCloseable {
     return within(puts, "no put");
   }
 
-  /// Answers a transaction with the first of many pieces, and then fails.
-  private static final class BrokenPieces implements ServerInterceptor {
+  /// Answers a transaction with the first of many chunks, and then fails.
+  private static final class BrokenChunks implements ServerInterceptor {
     @Override
     public <Q, S> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {

@@ -76,7 +76,7 @@ final class EncodedKeyValues {
     out.write(open, 0, used);
   }
 
-  /// The bytes, in pieces of whole key-values.
+  /// The bytes, in chunks of whole key-values.
   Stream<ByteBuffer> chunks() {
     return Stream.concat(
         chunks.stream().map(ByteBuffer::wrap), Stream.of(ByteBuffer.wrap(open, 0, used)));

@@ -23,7 +23,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Answers a write whose response found no memory when it was applied. It waits like any read, and
-/// then reads the response from the history. The previous values of a delete may go in pieces.
+/// then reads the response from the history. The previous values of a delete may go in chunks.
 final class LateResponse<T> extends ViewRead<T> {
   private final Function<Outcome.Success, T> response;
   private Outcome.@Nullable AnswerOmitted applied;

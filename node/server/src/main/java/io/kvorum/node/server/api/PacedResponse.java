@@ -12,16 +12,16 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Sends a [ResponseScan] at its client's pace. It holds two pieces at most, and no thread while it
-/// waits. The slow readers fill the pieces, one at a time. All else runs on the call's event loop.
+/// Sends a [ResponseScan] at its client's pace. It holds two chunks at most, and no thread while it
+/// waits. The slow readers fill the chunks, one at a time. All else runs on the call's event loop.
 final class PacedResponse {
-  /// Each piece wakes two threads, so it is large while memory is ample.
-  private static final int MAX_PIECE_BYTES = 1 << 20;
+  /// Each chunk wakes two threads, so it is large while memory is ample.
+  private static final int MAX_CHUNK_BYTES = 1 << 20;
 
   /// One is read while the other is sent.
-  private static final int MAX_PIECES = 2;
+  private static final int MAX_CHUNKS = 2;
 
-  /// A view keeps the store from dropping overwritten rows. After this time the pieces come from
+  /// A view keeps the store from dropping overwritten rows. After this time the chunks come from
   /// the newest view, and a compaction can end the response.
   private static final Duration MAX_VIEW_TIME = Duration.ofMinutes(5);
 
@@ -29,19 +29,19 @@ final class PacedResponse {
   private final ResponseScan scan;
   private final ResponseChunks out;
 
-  /// Whether the call holds the keys of a sorted range. It then has the memory for its pieces too,
+  /// Whether the call holds the keys of a sorted range. It then has the memory for its chunks too,
   /// because work that holds memory must not wait for more.
   private final boolean holdsMemory;
 
-  /// Buffers that are used again while memory is ample. Netty would unmap them after each piece.
+  /// Buffers that are used again while memory is ample. Netty would unmap them after each chunk.
   private final List<ByteBuf> buffers = new ArrayList<>();
 
   private volatile @Nullable ReadView view;
   private Timers.@Nullable Timer viewExpiry;
   private long remainingBytes;
   private long owedBytes;
-  private int pieceBytes;
-  private int unsentPieces;
+  private int chunkBytes;
+  private int unsentChunks;
   private boolean isReading;
   private volatile boolean ended;
 
@@ -50,18 +50,18 @@ final class PacedResponse {
     this.scan = scan;
     this.out = out;
     remainingBytes = scan.remainingBytes();
-    pieceBytes = nextPieceBytes();
+    chunkBytes = nextChunkBytes();
     holdsMemory = call.memory.needed() > Reservation.SMALL_BYTES;
   }
 
-  private int nextPieceBytes() {
-    long usual = call.connection.affordable(MAX_PIECE_BYTES);
+  private int nextChunkBytes() {
+    long usual = call.connection.affordable(MAX_CHUNK_BYTES);
     return (int) Math.min(remainingBytes, Math.max(usual, scan.largestBytes()));
   }
 
   /// Whether it has the memory that it needs to start.
   boolean maybeReserve() {
-    return !holdsMemory || call.memory.maybeTake((long) MAX_PIECES * pieceBytes);
+    return !holdsMemory || call.memory.maybeTake((long) MAX_CHUNKS * chunkBytes);
   }
 
   /// Takes over the retained view in which the response was measured.
@@ -92,25 +92,25 @@ final class PacedResponse {
       releaseBuffers();
     }
     if (!holdsMemory) {
-      call.memory.resetForPiece();
-      pieceBytes = nextPieceBytes();
+      call.memory.resetForChunk();
+      chunkBytes = nextChunkBytes();
     }
-    if (remainingBytes == 0 && unsentPieces == 0) {
+    if (remainingBytes == 0 && unsentChunks == 0) {
       end();
       call.complete();
-    } else if (remainingBytes > 0 && unsentPieces < (isAmple ? MAX_PIECES : 1)) {
+    } else if (remainingBytes > 0 && unsentChunks < (isAmple ? MAX_CHUNKS : 1)) {
       isReading = true;
-      if (holdsMemory || call.memory.maybeTake(pieceBytes)) {
+      if (holdsMemory || call.memory.maybeTake(chunkBytes)) {
         queueRead();
       } else {
         releaseBuffers();
-        call.memory.await(pieceBytes, this::queueRead, null);
+        call.memory.await(chunkBytes, this::queueRead, null);
       }
     }
   }
 
   private void queueRead() {
-    unsentPieces++;
+    unsentChunks++;
     if (!call.maybeQueue(call.backend.slowReaders(), 0, this::read)) {
       end();
     }
@@ -118,12 +118,12 @@ final class PacedResponse {
 
   private synchronized ByteBuf emptyBuffer() {
     for (ByteBuf buffer : buffers) {
-      if (buffer.refCnt() == 1 && buffer.capacity() >= pieceBytes) {
+      if (buffer.refCnt() == 1 && buffer.capacity() >= chunkBytes) {
         return buffer.retain().clear();
       }
     }
-    ByteBuf buffer = call.connection.allocator().ioBuffer(pieceBytes, pieceBytes);
-    if (!ended && buffers.size() < MAX_PIECES && call.connection.isMemoryAmple()) {
+    ByteBuf buffer = call.connection.allocator().ioBuffer(chunkBytes, chunkBytes);
+    if (!ended && buffers.size() < MAX_CHUNKS && call.connection.isMemoryAmple()) {
       buffers.add(buffer.retain());
     }
     return buffer;
@@ -138,15 +138,15 @@ final class PacedResponse {
     if (ended) {
       return;
     }
-    ByteBuf piece = emptyBuffer();
+    ByteBuf chunk = emptyBuffer();
     ReadView first = view;
     try (ReadView from = first != null && first.maybeRetain() ? first : call.backend.retainView()) {
-      if (scan.maybeFill(from, piece)) {
-        int bytes = piece.readableBytes();
+      if (scan.maybeFill(from, chunk)) {
+        int bytes = chunk.readableBytes();
         out.write(
-            piece.retain(),
+            chunk.retain(),
             () -> {
-              unsentPieces--;
+              unsentChunks--;
               goOn();
             });
         call.connection.execute(() -> {
@@ -162,7 +162,7 @@ final class PacedResponse {
         });
       }
     } finally {
-      piece.release();
+      chunk.release();
     }
   }
 

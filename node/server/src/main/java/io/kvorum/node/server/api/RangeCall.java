@@ -62,9 +62,9 @@ final class RangeCall extends ViewRead<EncodedRange> {
         : keep(listings.read(view, query, room));
   }
 
-  /// Saves building the start of a response that is then sent in pieces.
+  /// Saves building the start of a response that is then sent in chunks.
   private boolean isLikelyPaced(ReadView view) {
-    return pieces != null && view.estimateBytes(query) > MAX_WHOLE_BYTES;
+    return chunks != null && view.estimateBytes(query) > MAX_WHOLE_BYTES;
   }
 
   private Outcome keep(RangePage page) {

@@ -25,7 +25,7 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
   private static final int MESSAGE_BYTES = 1 << 20;
 
   /// The memory limit for reading one chunk, including overhead. gRPC's default is 4 MiB.
-  private static final long MAX_PIECE_BYTES = 3 << 20;
+  private static final long MAX_CHUNK_BYTES = 3 << 20;
 
   private final ServerCallStreamObserver<RangeStreamResponse> call;
   private final ClientIdentity caller = ClientIdentity.Credentials.current().caller();
@@ -100,7 +100,7 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
 
   /// Has the next chunk read, once the connection has room and there is memory for it.
   private void takeTurn() {
-    memory.resetForPiece();
+    memory.resetForChunk();
     if (!call.isReady()) {
       idle.set(true);
       // The call may have become ready before idle was set. No callback would follow then.
@@ -121,7 +121,7 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
 
   /// Sends chunks while the connection has room.
   private void read() {
-    if (!call.isCancelled() && sendPiece()) {
+    if (!call.isCancelled() && sendChunk()) {
       takeTurn();
     } else {
       memory.closeAfterWrite();
@@ -129,7 +129,7 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
   }
 
   /// Sends the next chunk. Returns false if it was the last one.
-  private boolean sendPiece() {
+  private boolean sendChunk() {
     try (ReadView view = backend.retainView()) {
       ApiError rejection =
           total < 0 ? caller.rejection(view.accounts(), access -> access.query(rest)) : null;
@@ -138,7 +138,7 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
         return false;
       }
       long revision = rest.revision() > 0 ? rest.revision() : view.revision();
-      return switch (piece(view, rest.withRevision(revision))) {
+      return switch (chunk(view, rest.withRevision(revision))) {
         case Outcome.Ranged ranged -> send(ranged.result(), revision, view.revision());
         case Outcome.Failure failure -> {
           fail(ApiErrors.of(failure));
@@ -150,13 +150,13 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
   }
 
   /// Reads the next chunk, with fewer keys if it would be too large. A single key is always read.
-  private Outcome piece(ReadView view, RangeQuery query) {
+  private Outcome chunk(ReadView view, RangeQuery query) {
     while (true) {
       RangeQuery page = query.withLimit(Math.min(keys, limit - sent));
       if (keys == 1) {
         return view.range(page, backend.pageCounts());
       }
-      long[] left = {MAX_PIECE_BYTES};
+      long[] left = {MAX_CHUNK_BYTES};
       Outcome outcome = view.range(page, backend.pageCounts(), bytes -> (left[0] -= bytes) >= 0);
       if (!(outcome instanceof Outcome.AnswerTooLarge)) {
         return outcome;
@@ -172,15 +172,15 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
     }
     sent += result.kvs().size();
     boolean last = !result.more() || sent >= limit;
-    var piece = RangeResponse.newBuilder();
-    result.kvs().forEach(kv -> piece.addKvs(ResponseWriter.keyValue(kv)));
+    var chunk = RangeResponse.newBuilder();
+    result.kvs().forEach(kv -> chunk.addKvs(ResponseWriter.keyValue(kv)));
     if (last) {
-      piece
+      chunk
           .setHeader(header(reportedRevision))
           .setCount(total)
           .setMore(total > sent && !rest.countOnly());
     }
-    RangeStreamResponse message = RangeStreamResponse.newBuilder().setRangeResponse(piece).build();
+    RangeStreamResponse message = RangeStreamResponse.newBuilder().setRangeResponse(chunk).build();
     if (last) {
       respond(message);
       return false;

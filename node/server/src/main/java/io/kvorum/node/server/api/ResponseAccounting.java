@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Counts every response in [ClientMemory], unless [Methods] says that its handler does.
 ///
-/// A connection counts a response only once it is written. One piece of its input can hold hundreds
+/// A connection counts a response only once it is written. One chunk of its input can hold hundreds
 /// of calls, and their responses would fill the memory before that.
 public record ResponseAccounting(ClientMemory account) implements ServerInterceptor {
 

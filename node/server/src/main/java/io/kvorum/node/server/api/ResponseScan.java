@@ -128,23 +128,23 @@ final class ResponseScan {
     return bytesOf(parts);
   }
 
-  /// The size of the largest key-value. A piece must have room for it.
+  /// The size of the largest key-value. A chunk must have room for it.
   int largestBytes() {
     return largestBytes;
   }
 
   /// Writes as much as fits. Returns false if the view has compacted it.
-  boolean maybeFill(ReadView view, ByteBuf piece) {
+  boolean maybeFill(ReadView view, ByteBuf chunk) {
     for (; !parts.isEmpty(); parts.remove()) {
       switch (parts.element()) {
         case Fields(ByteString bytes) -> {
-          if (bytes.size() > piece.writableBytes()) {
+          if (bytes.size() > chunk.writableBytes()) {
             return true;
           }
-          piece.writeBytes(bytes.toByteArray());
+          chunk.writeBytes(bytes.toByteArray());
         }
         case KeyValues(RangeScan scan) -> {
-          boolean isReadable = scan.maybeWrite(view, piece.writableBytes(), piece::writeBytes);
+          boolean isReadable = scan.maybeWrite(view, chunk.writableBytes(), chunk::writeBytes);
           if (scan.remainingBytes() > 0) {
             return isReadable;
           }

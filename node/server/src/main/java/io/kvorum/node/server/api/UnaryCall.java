@@ -126,7 +126,7 @@ public abstract class UnaryCall<T> extends PendingCall {
     memory.closeAfterWrite();
   }
 
-  /// Ends a call whose response was sent in pieces.
+  /// Ends a call whose response was sent in chunks.
   void complete() {
     if (client != null && isOpen()) {
       client.onCompleted();

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A small read is served on the call's event loop if its rows are in memory, and otherwise by the
 /// disk readers. One that may scan many rows, or turns out to have large values, goes to the slow
-/// readers. They send a large response in pieces if they can; see [PacedResponse].
+/// readers. They send a large response in chunks if they can; see [PacedResponse].
 public abstract class ViewRead<T> extends UnaryCall<T> {
   /// A read that waits longer than this counts as slow, as in etcd.
   private static final long SLOW_READ_NANOS = 500_000_000;
@@ -40,7 +40,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   static final long MAX_WHOLE_BYTES = 8 << 20;
 
   /// Null if the response must be built whole.
-  final @Nullable ResponseChunks pieces;
+  final @Nullable ResponseChunks chunks;
 
   /// Confined to the event loop.
   private @Nullable PacedResponse paced;
@@ -60,9 +60,9 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     this(backend, client, ResponseChunks.OF_CALL.get());
   }
 
-  ViewRead(Backend backend, StreamObserver<T> client, @Nullable ResponseChunks pieces) {
+  ViewRead(Backend backend, StreamObserver<T> client, @Nullable ResponseChunks chunks) {
     super(backend, client);
-    this.pieces = pieces;
+    this.chunks = chunks;
 
     if (client instanceof ServerCallStreamObserver<T> call) {
       call.setOnCancelHandler(this::cancelled);
@@ -100,7 +100,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
 
   /// Like [#read], for a method that has [ResponseChunks].
   Outcome measure(ReadView view, ResponseScan scan) {
-    throw Invariant.unreachable("only ranges are sent in pieces");
+    throw Invariant.unreachable("only ranges are sent in chunks");
   }
 
   /// Called when the response is ready to be sent.
@@ -119,7 +119,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     }
   }
 
-  /// One piece of a connection's input can hold a thousand requests for a large value.
+  /// One chunk of a connection's input can hold a thousand requests for a large value.
   private void serveInTurn() {
     if (CurrentExecutor.orImmediate() instanceof EventLoop loop) {
       LoopRounds.ofClients(loop).take(share(), this::serve);
@@ -200,12 +200,12 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
       return true;
     }
     Reservation room = memory.upTo(maxBytes);
-    if (slowly && pieces != null) {
+    if (slowly && chunks != null) {
       room.upTo(connection.affordable(MAX_WHOLE_BYTES));
     }
     Outcome outcome = slowly ? readSlowly(view, room) : read(view, room);
-    if (slowly && pieces != null && outcome instanceof Outcome.AnswerTooLarge) {
-      serveInPieces(view, pieces);
+    if (slowly && chunks != null && outcome instanceof Outcome.AnswerTooLarge) {
+      serveInChunks(view, chunks);
       return true;
     }
     if (memory.exceededLimit()) {
@@ -216,7 +216,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     return true;
   }
 
-  private void serveInPieces(ReadView view, ResponseChunks out) {
+  private void serveInChunks(ReadView view, ResponseChunks out) {
     memory.upTo(Long.MAX_VALUE).startAgain();
     var scan = new ResponseScan(backend.pageCounts(), memory);
     Outcome outcome = measure(view, scan);

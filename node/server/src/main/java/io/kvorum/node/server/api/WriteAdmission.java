@@ -178,7 +178,7 @@ public final class WriteAdmission implements StateObserver {
     while (!next.isEmpty()) {
       var successors = new ArrayList<Write>();
       for (Write write : next) {
-        ApiError rejection = write.rejectionAtItsTurn();
+        ApiError rejection = write.rejectionAtDequeue();
         if (rejection != null) {
           successors.addAll(scheduler.finish(write.ticket(), 0, 0, 0));
           write.fail(rejection);
@@ -330,14 +330,14 @@ public final class WriteAdmission implements StateObserver {
       enter(State.QUEUED);
       switch (scheduler.offer(ticket())) {
         case STARTS -> proposeAll(List.of(this));
-        case WAITS_FOR_TURN -> {}
+        case WAITS_IN_QUEUE -> {}
         case WAITS_FOR_SPACE -> backend.counters().writesDelayed.increment();
         case REJECTED -> answer(new Answer.TooManyRequests());
       }
     }
 
     /// The writes ahead of it may have used up the room that it found on arrival.
-    @Nullable ApiError rejectionAtItsTurn() {
+    @Nullable ApiError rejectionAtDequeue() {
       if (!call.isOpen()) {
         return ApiError.DEADLINE_EXCEEDED;
       }

@@ -8,8 +8,8 @@ import io.kvorum.node.transport.limits.ClientMemory;
 import java.util.List;
 import java.util.function.Predicate;
 
-/// Serves the gRPC services and HTTP pages on the client URLs. It opens only after the member has
-/// published its attributes, so an accepted connection means that the member has joined.
+/// Serves the gRPC services and HTTP endpoints on the client URLs. It opens only after the member
+/// has published its attributes, so an accepted connection means that the member has joined.
 public interface ClientListeners {
   /// Opens the client port. Services run on the direct executor, so their handlers must not block.
   ///

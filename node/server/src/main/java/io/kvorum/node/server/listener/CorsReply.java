@@ -42,8 +42,8 @@ record CorsReply(HttpReply reply, List<Map.Entry<String, String>> headers) imple
   }
 
   @Override
-  public void write(ByteBuf piece, Runnable written) {
-    reply.write(piece, written);
+  public void write(ByteBuf chunk, Runnable written) {
+    reply.write(chunk, written);
   }
 
   @Override

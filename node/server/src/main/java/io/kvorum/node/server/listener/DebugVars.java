@@ -3,7 +3,7 @@ package io.kvorum.node.server.listener;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.transport.http.HttpAnswer;
 
-/// `/debug/vars`: a few process and Raft figures, under the names that Go programs use.
+/// `/debug/vars`: a few process and Raft statistics, under the names that Go programs use.
 final class DebugVars {
 
   private DebugVars() {}

@@ -1,4 +1,4 @@
-/// A member's client ports and its HTTP pages: health, metrics and version.
+/// A member's client ports and its HTTP endpoints: health, metrics and version.
 @NullMarked
 package io.kvorum.node.server.listener;
 

@@ -20,7 +20,7 @@ final class LogTrimmer {
   private static final long MAX_UNFLUSHED_ENTRIES = 200_000;
 
   /// A busy store flushes by itself within this many intervals. Smaller flushes would only cost it
-  /// more merging.
+  /// more RocksDB compactions.
   private static final int EARLY_FLUSH_INTERVALS = 20;
 
   private final StateHolder stateHolder;

@@ -103,7 +103,7 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
     unreadiness().ifPresent(why -> probes.forEach(probe -> probe.complete(why)));
   }
 
-  /// Only degradation fails a probe at once. Any other trouble may be that of all members.
+  /// Only degradation fails a probe at once. Any other problem may be that of all members.
   private Optional<Probe> unreadiness() {
     return verdict.degradation().map(why -> new Probe.Unhealthy("this member is degraded: " + why));
   }

@@ -42,7 +42,7 @@ final class MemberRecovery {
     KvStateMachine kv = stateHolder.current().kv();
     if (config.bootstrapMode() instanceof BootstrapMode.NewCluster found
         && kv.appliedIndex() == 0) {
-      InitialState.found(kv, stateHolder.current().store(), found.members());
+      InitialState.bootstrap(kv, stateHolder.current().store(), found.members());
     }
     DiskLog log = openLog(config, kv, reserve);
     try (ReadView view = kv.view()) {

@@ -2,6 +2,7 @@ package io.kvorum.node.server.member;
 
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Replica;
+import io.kvorum.node.datadir.NamedMember;
 import io.kvorum.node.server.api.lease.LeaseRequests;
 import io.kvorum.node.server.cluster.corruption.StateComparison;
 import io.kvorum.node.server.cluster.corruption.StateHashes;
@@ -12,7 +13,6 @@ import io.kvorum.node.server.cluster.raftsnapshot.SnapshotFetch;
 import io.kvorum.node.server.cluster.raftsnapshot.SnapshotSender;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.config.MemberConfig.BootstrapMode;
-import io.kvorum.node.datadir.NamedMember;
 import io.kvorum.node.server.listener.ClientListeners;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

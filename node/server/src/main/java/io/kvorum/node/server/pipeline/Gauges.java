@@ -5,8 +5,8 @@ import io.kvorum.node.core.health.Readings;
 import io.kvorum.node.transport.limits.Traffic;
 import java.lang.management.ManagementFactory;
 
-/// Measures what a member's health is judged by. The log stage times its own syncs, so a busy Raft
-/// loop does not add to them. The Raft loop reads the gauges, so it sees a sync that hangs.
+/// Measures what a member's health is assessed by. The log stage times its own syncs, so a busy
+/// Raft loop does not add to them. The Raft loop reads the gauges, so it sees a sync that hangs.
 public final class Gauges {
   /// A member that catches up writes larger batches than its peers. The time that they would take
   /// at this speed does not count.

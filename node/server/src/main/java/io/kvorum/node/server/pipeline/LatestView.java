@@ -79,7 +79,7 @@ public final class LatestView {
     }
   }
 
-  /// The newest view, not retained. Only the figures that it has in memory may be read.
+  /// The newest view, not retained. Only the statistics that it has in memory may be read.
   public ReadView stats() {
     return current;
   }

@@ -158,7 +158,7 @@ public final class RaftStage {
             scheduleTick(with);
             gaps.ticked(System.nanoTime());
             inputs.add(Replica::tick);
-            inputs.add(replica -> replica.judge(with.gauges().read(dueMillis)));
+            inputs.add(replica -> replica.assessHealth(with.gauges().read(dueMillis)));
             run();
             with.ticked().run();
           }

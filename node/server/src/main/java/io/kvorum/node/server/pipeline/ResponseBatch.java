@@ -18,11 +18,11 @@ import java.util.function.BiConsumer;
 /// Confined to one stage.
 final class ResponseBatch implements Answers {
   /// A loop yields after this many answers, so that it writes them and detects slow clients.
-  private static final int CALLS_PER_TURN = 128;
+  private static final int CALLS_PER_SLICE = 128;
 
   /// It also yields after this long. Answering a read includes the reading, and Raft may be on the
-  /// same loop. [LoopRounds] limits the turns of all batches together.
-  private static final long TURN_NANOS = LoopRounds.ROUND_NANOS;
+  /// same loop. [LoopRounds] limits the time slices of all batches together.
+  private static final long SLICE_NANOS = LoopRounds.ROUND_NANOS;
 
   private final BiConsumer<Replica.OwnRequest, Answer> ownAnswers;
   private final LinkedHashMap<Group, List<PendingCall>> groups = new LinkedHashMap<>();
@@ -52,23 +52,24 @@ final class ResponseBatch implements Answers {
   void flush() {
     while (!groups.isEmpty()) {
       var next = groups.pollFirstEntry();
-      completeInTurns(next.getKey().eventLoop(), next.getValue());
+      completeInSlices(next.getKey().eventLoop(), next.getValue());
     }
   }
 
-  private static void completeInTurns(EventExecutor eventLoop, List<PendingCall> calls) {
+  private static void completeInSlices(EventExecutor eventLoop, List<PendingCall> calls) {
     if (eventLoop instanceof EventLoop) {
       eventLoop.execute(() ->
           LoopRounds.ofResponses(eventLoop)
-              .take(Share.of(calls.getFirst().group()), () -> takeTurn(eventLoop, calls)));
+              .take(Share.of(calls.getFirst().group()), () -> runSlice(eventLoop, calls)));
     } else {
-      eventLoop.execute(() -> takeTurn(eventLoop, calls));
+      eventLoop.execute(() -> runSlice(eventLoop, calls));
     }
   }
 
-  /// Completes the first calls, even if some of them throw, and leaves the rest to another turn.
-  private static void takeTurn(EventExecutor eventLoop, List<PendingCall> calls) {
-    int most = Math.min(calls.size(), CALLS_PER_TURN);
+  /// Completes the first calls, even if some of them throw, and leaves the rest to another time
+  /// slice.
+  private static void runSlice(EventExecutor eventLoop, List<PendingCall> calls) {
+    int most = Math.min(calls.size(), CALLS_PER_SLICE);
     long began = System.nanoTime();
     int done = 0;
     RuntimeException first = null;
@@ -79,10 +80,10 @@ final class ResponseBatch implements Answers {
         } catch (RuntimeException failure) {
           first = first == null ? failure : first;
         }
-      } while (done < most && !isTurnOver(eventLoop, began));
+      } while (done < most && !isSliceOver(eventLoop, began));
     } finally {
       if (done < calls.size()) {
-        completeInTurns(eventLoop, calls.subList(done, calls.size()));
+        completeInSlices(eventLoop, calls.subList(done, calls.size()));
       }
     }
     if (first != null) {
@@ -90,7 +91,7 @@ final class ResponseBatch implements Answers {
     }
   }
 
-  private static boolean isTurnOver(EventExecutor eventLoop, long began) {
-    return eventLoop instanceof EventLoop && System.nanoTime() - began >= TURN_NANOS;
+  private static boolean isSliceOver(EventExecutor eventLoop, long began) {
+    return eventLoop instanceof EventLoop && System.nanoTime() - began >= SLICE_NANOS;
   }
 }

@@ -140,7 +140,7 @@ final class ListingsTest {
   }
 
   @Test
-  void piecesFromLaterViews_makeUpTheWholeResponse() {
+  void chunksFromLaterViews_makeUpTheWholeResponse() {
     Seeds.forEach(
         10,
         random -> {
@@ -150,13 +150,13 @@ final class ListingsTest {
                     new Command.LeaseGrant(7, 60),
                     new Command.Put(key(500), key(0), 7, false, false, false)));
             for (int step = 0; step < 20; step++) {
-              compareWithPieces(member, anyTxn(member.view, random), random);
+              compareWithChunks(member, anyTxn(member.view, random), random);
             }
           }
         });
   }
 
-  private static void compareWithPieces(Member member, Command.Txn txn, RandomGenerator random) {
+  private static void compareWithChunks(Member member, Command.Txn txn, RandomGenerator random) {
     var scan = new ResponseScan(new PageCounts(), ResponseBudget.ENDLESS);
     Outcome measured = member.view.txn(txn, scan::measure);
     Outcome whole = member.view.txn(txn, new PageCounts(), ResponseBudget.ENDLESS);
@@ -170,12 +170,12 @@ final class ListingsTest {
     long compacted = member.view.compactRevision();
     ByteBuf all = Unpooled.buffer();
     while (scan.remainingBytes() > 0) {
-      ByteBuf piece = Unpooled.buffer(Math.max(scan.largestBytes(), random.nextInt(100_000)));
-      if (!scan.maybeFill(member.view, piece)) {
+      ByteBuf chunk = Unpooled.buffer(Math.max(scan.largestBytes(), random.nextInt(100_000)));
+      if (!scan.maybeFill(member.view, chunk)) {
         assertThat(member.view.compactRevision()).isGreaterThan(compacted);
         return;
       }
-      all.writeBytes(piece);
+      all.writeBytes(chunk);
       member.apply(List.of(change(member.view, random)));
     }
     assertThat(Arrays.mismatch(ByteBufUtil.getBytes(all), expected)).as("%s", txn).isNegative();

@@ -78,7 +78,7 @@ final class IrregularCertificatesIT {
         }) {
       Program.Result result =
           Program.command("etcdctl", "put", "a", "b")
-              .patient()
+              .withLongTimeouts()
               .with(
                   "--endpoints=" + listeners.url("https"),
                   "--cacert=" + certificates.file("ca.crt"))

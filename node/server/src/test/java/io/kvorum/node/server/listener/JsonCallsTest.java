@@ -137,7 +137,7 @@ final class JsonCallsTest {
 
   @Test
   void halfABody_isNotWaitedForLong() throws IOException {
-    var impatient =
+    var shortTimeout =
         new ListenersFixture("http") {
           @Override
           ClientTimeouts timeouts() {
@@ -145,7 +145,7 @@ final class JsonCallsTest {
           }
         };
     var stalled = new ArrayList<Socket>();
-    try (impatient) {
+    try (shortTimeout) {
       for (String half :
           List.of(
               "POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\n{\"key\":",
@@ -153,7 +153,7 @@ final class JsonCallsTest {
                   + "A".repeat(200_000),
               "POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n5\r\n{\"",
               "POST /v3/kv/put HTTP/1.1\r\nHost: a\r\n")) {
-        Socket socket = connect(impatient);
+        Socket socket = connect(shortTimeout);
         stalled.add(socket);
         socket.getOutputStream().write(ascii(half));
       }
@@ -169,7 +169,7 @@ final class JsonCallsTest {
 
   /// The answer goes on while the body does, each end by itself.
   @Test
-  void openBody_isAnsweredPieceByPiece() throws IOException {
+  void openBody_isAnsweredChunkByChunk() throws IOException {
     try (Socket socket = connect(listeners)) {
       OutputStream out = socket.getOutputStream();
       out.write(ascii(WATCH + "Transfer-Encoding: chunked\r\n\r\n"));

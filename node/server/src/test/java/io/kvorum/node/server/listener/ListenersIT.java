@@ -141,7 +141,11 @@ final class ListenersIT {
   }
 
   private static String etcdctl(String... flags) {
-    return Program.command("etcdctl", "put", "a", "b").with(flags).patient().run(BOUND).output();
+    return Program.command("etcdctl", "put", "a", "b")
+        .with(flags)
+        .withLongTimeouts()
+        .run(BOUND)
+        .output();
   }
 
   /// The health page behind a URL, and its status.

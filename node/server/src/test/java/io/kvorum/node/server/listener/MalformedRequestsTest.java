@@ -44,23 +44,23 @@ final class MalformedRequestsTest {
     assertThat(responses.lines().filter("HTTP/1.1 200 OK"::equals)).hasSize(300);
   }
 
-  /// Many times: where the pieces are cut is the network's choice.
+  /// Many times: where the chunks are cut is the network's choice.
   @Test
-  void requestInPieces_isAnswered() throws IOException {
+  void requestInChunks_isAnswered() throws IOException {
     for (int i = 0; i < 300; i++) {
       try (Socket socket = connect()) {
-        sendInPieces(socket, get("/livez", "close"));
+        sendInChunks(socket, get("/livez", "close"));
         assertThat(readAll(socket)).startsWith("HTTP/1.1 200 OK");
       }
     }
   }
 
   @Test
-  void callInPieces_isAnswered() throws IOException {
+  void callInChunks_isAnswered() throws IOException {
     String body = "{\"key\":\"YQ==\"}";
     for (int i = 0; i < 300; i++) {
       try (Socket socket = connect()) {
-        sendInPieces(
+        sendInChunks(
             socket,
             "POST /v3/kv/range HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s"
                 .formatted(body.length(), body));
@@ -69,7 +69,7 @@ final class MalformedRequestsTest {
     }
   }
 
-  private static void sendInPieces(Socket socket, String request) throws IOException {
+  private static void sendInChunks(Socket socket, String request) throws IOException {
     for (byte b : request.getBytes(StandardCharsets.US_ASCII)) {
       socket.getOutputStream().write(b);
       socket.getOutputStream().flush();
@@ -77,7 +77,7 @@ final class MalformedRequestsTest {
   }
 
   @Test
-  void prefaceInPieces_isHttp2() throws IOException {
+  void prefaceInChunks_isHttp2() throws IOException {
     try (Socket socket = connect()) {
       for (byte b : "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII)) {
         socket.getOutputStream().write(b);

@@ -109,7 +109,7 @@ final class MetricsEndpointIT {
       Http.get(listeners.url("http") + "/health");
       Http.get(listeners.url("http") + "/livez");
       Program.command("etcdctl", "--endpoints=" + listeners.url("http"), "get", "a")
-          .patient()
+          .withLongTimeouts()
           .run(Duration.ofMinutes(2));
       Map<String, Metric> ours = metrics(Http.get(url).body());
       rows.forEach((name, row) -> {
@@ -154,7 +154,7 @@ final class MetricsEndpointIT {
         var words =
             new java.util.ArrayList<>(List.of("etcdctl", "--endpoints=" + listeners.url("http")));
         words.addAll(List.of(command.split(" ", -1)));
-        Program.command(words).patient().run(Duration.ofMinutes(2));
+        Program.command(words).withLongTimeouts().run(Duration.ofMinutes(2));
       }
       Http.get(listeners.url("http") + "/health");
       Http.get(listeners.url("http") + "/livez");

@@ -453,7 +453,7 @@ final class RealClientsIT {
   private static String etcdctl(ListenersFixture listeners, String scheme, String... arguments) {
     var command = new ArrayList<>(List.of("etcdctl", "--endpoints=" + listeners.url(scheme)));
     command.addAll(List.of(arguments));
-    Program.Result result = Program.command(command).patient().run(BOUND);
+    Program.Result result = Program.command(command).withLongTimeouts().run(BOUND);
     return result.output() + result.errors();
   }
 

@@ -102,7 +102,7 @@ final class RestoredStandbyIT {
   private List<Channel> callers = List.of();
 
   @Test
-  void eachCaller_hasOnlyItsOwnRights() throws Exception {
+  void eachCaller_hasOnlyItsOwnPermissions() throws Exception {
     withStandby(_ -> {
       ordinaryCalls();
       illegalUpdates();

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 final class TransferThrottleTest {
   private static final long MILLI = 1_000_000;
   private static final int STEPS = 300_000;
-  private static final int PIECE_BYTES = 500_000;
+  private static final int CHUNK_BYTES = 500_000;
 
   private final TransferThrottle pace = new TransferThrottle(0);
   private int slowSyncs;
@@ -23,9 +23,9 @@ final class TransferThrottleTest {
       long now = (2_000 + step) * MILLI;
       allowed = step % 100 == 0 ? diskMegabytesPerSecond * 100_000 : allowed;
       if (now >= resumeAt && allowed > 0) {
-        allowed -= PIECE_BYTES;
-        bytes += PIECE_BYTES;
-        resumeAt = now + pace.delayNanos(PIECE_BYTES, now);
+        allowed -= CHUNK_BYTES;
+        bytes += CHUNK_BYTES;
+        resumeAt = now + pace.delayNanos(CHUNK_BYTES, now);
       }
       if (step < syncingSteps) {
         long millis = allowed > 0 ? syncMillis : 100 - step % 100;
@@ -51,12 +51,12 @@ final class TransferThrottleTest {
   @Test
   void oneStall_limitsTheTransferOnlyForSeconds() {
     pace.synced(MILLI, 1_000 * MILLI);
-    var _ = pace.delayNanos(PIECE_BYTES, 1_100 * MILLI);
+    var _ = pace.delayNanos(CHUNK_BYTES, 1_100 * MILLI);
     pace.synced(200 * MILLI, 1_400 * MILLI);
     long bytes = 0;
     long now = 1_400 * MILLI;
-    for (; bytes < 1_000_000_000; bytes += PIECE_BYTES) {
-      now += Math.max(MILLI, pace.delayNanos(PIECE_BYTES, now));
+    for (; bytes < 1_000_000_000; bytes += CHUNK_BYTES) {
+      now += Math.max(MILLI, pace.delayNanos(CHUNK_BYTES, now));
       pace.synced(MILLI, now);
     }
     assertThat(now / MILLI - 1_400).isBetween(4_000L, 8_000L);

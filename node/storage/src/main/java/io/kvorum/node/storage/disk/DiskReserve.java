@@ -23,7 +23,7 @@ public final class DiskReserve {
   /// Enough for a start.
   private static final long MIN_BYTES = 3 << 20;
 
-  /// Enough for a flush of the default size, and a merge.
+  /// Enough for a flush of the default size, and a RocksDB compaction.
   private static final long MAX_BYTES = 128 << 20;
 
   private static final int STEP_BYTES = 1 << 20;

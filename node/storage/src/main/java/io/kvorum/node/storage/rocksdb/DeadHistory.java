@@ -89,13 +89,13 @@ final class DeadHistory implements AutoCloseable {
     // A row is a few bytes larger than in a backup.
     long dead = stored - sizes.retained().backupBytes() - (sizes.compacted().cost() - unseen);
     if (dead > limit) {
-      mergeDeletions(db, history);
+      compactDeletions(db, history);
       dead = 0;
     }
     freed = unseen - Math.max(0, dead);
   }
 
-  private void mergeDeletions(RocksDB db, ColumnFamilyHandle history) throws RocksDBException {
+  private void compactDeletions(RocksDB db, ColumnFamilyHandle history) throws RocksDBException {
     db.compactRange(
         history, null, null, how.setBottommostLevelCompaction(BottommostLevelCompaction.kSkip));
     // The last level has the deletions whose rows a snapshot still saw when they got there.

@@ -59,12 +59,12 @@ final class RocksOptions implements AutoCloseable {
 
   private static final int BACKGROUND_JOBS = 2;
 
-  /// A flush or a merge hands the disk this much, and waits for it before the next piece. So the
-  /// log's sync never queues behind a whole file, and a faster disk still merges faster.
+  /// A flush or a compaction hands the disk this much, and waits for it before the next chunk. So
+  /// the log's sync never queues behind a whole file, and a faster disk still compacts faster.
   private static final long IO_BYTES = 512 << 10;
 
   /// The sizes of files and levels are meant for a disk of this size or more. On a smaller one they
-  /// shrink with it, because a merge needs room for a copy of all the files that it reads.
+  /// shrink with it, because a compaction needs room for a copy of all the files that it reads.
   static final long LARGE_DISK_BYTES = 4L << 30;
 
   private static final int FILES_PER_DISK = 128;
@@ -73,10 +73,10 @@ final class RocksOptions implements AutoCloseable {
   /// A file of keys may be nearly all index, and that must fit in the cache.
   private static final int FILES_PER_CACHE = 3;
 
-  /// On a small disk, writes slow down and stop when this many flushed files are not merged yet.
-  private static final int MANY_UNMERGED_FILES = 8;
+  /// On a small disk, writes slow down and stop when this many flushed files are not compacted yet.
+  private static final int MANY_LEVEL0_FILES = 8;
 
-  private static final int MAX_UNMERGED_FILES = 12;
+  private static final int MAX_LEVEL0_FILES = 12;
 
   private static final int KEPT_LOG_FILES = 2;
   private static final long LOG_FILE_BYTES = 4 << 20;
@@ -91,12 +91,13 @@ final class RocksOptions implements AutoCloseable {
   /// Each level of HISTORY is this many times as large as the one above, see [#lazyHistory].
   private static final double HISTORY_LEVEL_RATIO = 3;
 
-  /// The size of its first level, and of its largest merge. Such a merge fits the disk's margin.
-  private static final int HISTORY_MERGE_FILES = 8;
+  /// The size of its first level, and of its largest compaction. Such a compaction fits the disk's
+  /// margin.
+  private static final int HISTORY_COMPACTION_FILES = 8;
 
-  /// RocksDB's limit on the size of all files fails a flush too, and only merges count a buffer
-  /// against it. So both are raised by far more than any disk holds.
-  private static final long MERGE_BUFFER_BYTES = 1L << 60;
+  /// RocksDB's limit on the size of all files fails a flush too, and only compactions count a
+  /// buffer against it. So both are raised by far more than any disk holds.
+  private static final long COMPACTION_BUFFER_BYTES = 1L << 60;
 
   private final List<RocksObject> owned = new ArrayList<>();
   private final Cache cache;
@@ -185,9 +186,9 @@ final class RocksOptions implements AutoCloseable {
     }
   }
 
-  void limitMerges(long bytes) {
-    files.setMaxAllowedSpaceUsage(MERGE_BUFFER_BYTES + files.getTotalSize() + bytes);
-    files.setCompactionBufferSize(MERGE_BUFFER_BYTES);
+  void limitCompactions(long bytes) {
+    files.setMaxAllowedSpaceUsage(COMPACTION_BUFFER_BYTES + files.getTotalSize() + bytes);
+    files.setCompactionBufferSize(COMPACTION_BUFFER_BYTES);
   }
 
   /// Keeps RocksDB from rewriting existing files in the background.
@@ -219,9 +220,9 @@ final class RocksOptions implements AutoCloseable {
     long fileBytes = Math.min(family.targetFileSizeBase(), settings.unflushedBytes());
     return family
         .setTargetFileSizeBase(fileBytes)
-        .setMaxBytesForLevelBase(HISTORY_MERGE_FILES * fileBytes)
+        .setMaxBytesForLevelBase(HISTORY_COMPACTION_FILES * fileBytes)
         .setMaxBytesForLevelMultiplier(HISTORY_LEVEL_RATIO)
-        .setMaxCompactionBytes(HISTORY_MERGE_FILES * fileBytes);
+        .setMaxCompactionBytes(HISTORY_COMPACTION_FILES * fileBytes);
   }
 
   private ColumnFamilyOptions family(
@@ -246,8 +247,8 @@ final class RocksOptions implements AutoCloseable {
       family
           .setMaxBytesForLevelBase(FILES_OF_FIRST_LEVEL * fileBytes)
           .setMaxCompactionBytes(2 * FILES_OF_FIRST_LEVEL * fileBytes)
-          .setLevel0SlowdownWritesTrigger(MANY_UNMERGED_FILES)
-          .setLevel0StopWritesTrigger(MAX_UNMERGED_FILES);
+          .setLevel0SlowdownWritesTrigger(MANY_LEVEL0_FILES)
+          .setLevel0StopWritesTrigger(MAX_LEVEL0_FILES);
     }
     return family;
   }

@@ -164,11 +164,11 @@ final class RocksReader implements KvStore.Snapshot {
 
   /// A native iterator with its bound.
   ///
-  /// A cursor of a snapshot that keeps stepping becomes a scan: it reads the files in large pieces
-  /// and adds nothing to the cache. A seek ends the scan, because it would waste such a piece.
+  /// A cursor of a snapshot that keeps stepping becomes a scan: it reads the files in large chunks
+  /// and adds nothing to the cache. A seek ends the scan, because it would waste such a chunk.
   ///
   /// An iterator keeps the files that it began with on the disk. A slow walk beside writes would so
-  /// double the store, and therefore moves to the new files after each merge.
+  /// double the store, and therefore moves to the new files after each compaction.
   private static final class RocksCursor implements KvStore.Cursor {
     /// More than a count takes, see `KeyCounts`.
     private static final int STEPS_BEFORE_SCAN = 1_100;
@@ -184,8 +184,8 @@ final class RocksReader implements KvStore.Snapshot {
     private RocksIterator iterator;
     private boolean isScan;
 
-    /// The store's count of merges when the iterator was made.
-    private long merges;
+    /// The store's count of compactions when the iterator was made.
+    private long compactions;
 
     /// The steps since the last seek.
     private long steps;
@@ -207,7 +207,7 @@ final class RocksReader implements KvStore.Snapshot {
       if (bound != null) {
         options.setIterateUpperBound(bound);
       }
-      merges = reading.store.merges();
+      compactions = reading.store.compactions();
       iterator = reading.store.db().newIterator(reading.store.family(space), options);
     }
 
@@ -244,14 +244,14 @@ final class RocksReader implements KvStore.Snapshot {
     }
 
     private boolean hasOldFiles() {
-      return merges != reading.store.merges();
+      return compactions != reading.store.compactions();
     }
 
     private void reopen(boolean asScan) {
       isScan = asScan;
       iterator.close();
       options.setFillCache(fillsCache && !asScan).setReadaheadSize(asScan ? SCAN_READ_BYTES : 0);
-      merges = reading.store.merges();
+      compactions = reading.store.compactions();
       iterator = reading.store.db().newIterator(reading.store.family(space), options);
     }
 

@@ -73,18 +73,18 @@ public final class RocksStore implements KvStore {
   /// Less unflushed data is not worth an early flush.
   private static final long MIN_EARLY_FLUSH_BYTES = 4 << 20;
 
-  /// A flush is later merged with the existing files. So an early flush must be at least this
+  /// A flush is later compacted with the existing files. So an early flush must be at least this
   /// fraction of their size.
   private static final int EARLY_FLUSH_SHARE = 8;
 
   /// Skipping this many rows takes about as long as the flush of a small store.
   private static final long SKIPS_PER_FLUSH = 200_000;
 
-  /// Merging this many bytes takes about as long as skipping a row.
-  private static final int MERGED_BYTES_PER_SKIP = 16;
+  /// Compacting this many bytes takes about as long as skipping a row.
+  private static final int COMPACTED_BYTES_PER_SKIP = 16;
 
-  /// A flush is merged with the first level, which is no larger than this.
-  private static final long MAX_MERGED_BYTES = 256 << 20;
+  /// A flush is compacted with the first level, which is no larger than this.
+  private static final long MAX_COMPACTED_BYTES = 256 << 20;
 
   private static final ThreadLocal<AtomicLong> COUNTED_SKIPS =
       ThreadLocal.withInitial(AtomicLong::new);
@@ -109,8 +109,8 @@ public final class RocksStore implements KvStore {
   private final RocksReader latest;
   private final DeadHistory deadHistory = new DeadHistory(this);
   private final AtomicLong backgroundErrors = new AtomicLong();
-  private volatile boolean isMerging;
-  private volatile long mergeLimitBytes;
+  private volatile boolean isCompacting;
+  private volatile long compactionLimitBytes;
   final Queue<WriteBatch> spareBatches = new ArrayBlockingQueue<>(1);
 
   private RocksStore(
@@ -280,7 +280,7 @@ public final class RocksStore implements KvStore {
     }
   }
 
-  /// Whether the disk is full, or writes are stopped until a merge has caught up.
+  /// Whether the disk is full, or writes are stopped until a compaction has caught up.
   private static boolean mayPass(RocksDBException e) {
     Status status = e.getStatus();
     return status != null
@@ -299,7 +299,7 @@ public final class RocksStore implements KvStore {
     flush(false);
   }
 
-  /// Whether a flush would free enough memory to pay for merging its files. In a large store it
+  /// Whether a flush would free enough memory to pay for compacting its files. In a large store it
   /// never does.
   public boolean isWorthFlushing() {
     long unflushed = events.unflushedBytes();
@@ -308,10 +308,10 @@ public final class RocksStore implements KvStore {
   }
 
   /// Whether cursors have lost more time to deleted and overwritten rows than a flush would take.
-  /// It drops such rows, or has them merged away.
+  /// It drops such rows, or has them compacted away.
   public boolean isSlowedByDeadRows() {
     return events.skippedRows.get()
-        > SKIPS_PER_FLUSH + Math.min(bytesOnDisk(), MAX_MERGED_BYTES) / MERGED_BYTES_PER_SKIP;
+        > SKIPS_PER_FLUSH + Math.min(bytesOnDisk(), MAX_COMPACTED_BYTES) / COMPACTED_BYTES_PER_SKIP;
   }
 
   /// Takes over what RocksDB has counted on this thread. It counts each step as a skip too.
@@ -381,64 +381,64 @@ public final class RocksStore implements KvStore {
     }
   }
 
-  /// How many merges have ended. Each leaves files that only open iterators still use.
-  long merges() {
-    return events.merges.get();
+  /// How many compactions have ended. Each leaves files that only open iterators still use.
+  long compactions() {
+    return events.compactions.get();
   }
 
-  /// Starts no merge that needs more disk space than this. It would take the space of a flush. If
-  /// that has stopped a merge since the last call, smaller ones are tried in the background. So is
-  /// [DeadHistory] reclaimed. Only one thread calls this.
-  public void limitMerges(long bytes) {
+  /// Starts no compaction that needs more disk space than this. It would take the space of a flush.
+  /// If that has stopped a compaction since the last call, smaller ones are tried in the
+  /// background. So is [DeadHistory] reclaimed. Only one thread calls this.
+  public void limitCompactions(long bytes) {
     users.enter();
     try {
-      options.limitMerges(bytes);
-      mergeLimitBytes = bytes;
-      if (isMerging) {
+      options.limitCompactions(bytes);
+      compactionLimitBytes = bytes;
+      if (isCompacting) {
         return;
       }
       long errors = db.getLongProperty("rocksdb.background-errors");
       if (errors != backgroundErrors.getAndSet(errors)) {
-        startMerging(this::mergeInPieces);
-      } else if (events.mergesMayWait && deadHistory.mayExceedLimit(bytes)) {
-        startMerging(deadHistory::reclaim);
+        startCompacting(this::compactFileByFile);
+      } else if (events.compactionsMayWait && deadHistory.mayExceedLimit(bytes)) {
+        startCompacting(deadHistory::reclaim);
       }
     } catch (RocksDBException e) {
-      throw failed("ask for failed merges", e);
+      throw failed("ask for failed compactions", e);
     } finally {
       users.leave();
     }
   }
 
-  private void startMerging(Write merges) {
+  private void startCompacting(Write compactions) {
     if (users.maybeEnter()) {
-      isMerging = true;
-      Thread.ofPlatform().name("merges").daemon().start(() -> merge(merges));
+      isCompacting = true;
+      Thread.ofPlatform().name("file-compaction").daemon().start(() -> compactFiles(compactions));
     }
   }
 
-  private void merge(Write merges) {
+  private void compactFiles(Write compactions) {
     try {
-      merges.run();
+      compactions.run();
     } catch (RocksDBException e) {
       // Otherwise the disk is full or the store is closing. A failed disk stops the next write.
       if (e.getStatus() != null && e.getStatus().getCode() == Status.Code.Corruption) {
-        var _ = failed("merge a file", e);
+        var _ = failed("compact a file", e);
       }
     } finally {
-      isMerging = false;
+      isCompacting = false;
       users.leave();
     }
   }
 
-  private void mergeInPieces() throws RocksDBException {
+  private void compactFileByFile() throws RocksDBException {
     for (ColumnFamilyHandle family : families) {
-      SingleFileCompactions.run(db, family, this::maybeMakeRoomForMerge, events::merged);
+      SingleFileCompactions.run(db, family, this::maybeMakeRoomForCompaction, events::compacted);
     }
   }
 
-  private boolean maybeMakeRoomForMerge(long bytes) {
-    boolean fits = bytes <= mergeLimitBytes && !users.isEnding();
+  private boolean maybeMakeRoomForCompaction(long bytes) {
+    boolean fits = bytes <= compactionLimitBytes && !users.isEnding();
     if (fits) {
       events.beforeWriting.accept(bytes);
     }
@@ -601,14 +601,14 @@ public final class RocksStore implements KvStore {
     private volatile long flushed;
     private final AtomicBoolean filesChanged = new AtomicBoolean(true);
     private volatile long fileBytes;
-    private final AtomicLong merges = new AtomicLong();
+    private final AtomicLong compactions = new AtomicLong();
     private final AtomicLong skippedRows = new AtomicLong();
 
     private final LongConsumer beforeWriting;
 
-    /// Merges come in bursts after a compaction, and would take the CPU from clients. On a small
-    /// disk they cannot wait.
-    private final boolean mergesMayWait;
+    /// Compactions come in bursts after an MVCC compaction, and would take the CPU from clients. On
+    /// a small disk they cannot wait.
+    private final boolean compactionsMayWait;
 
     Events(StoreSettings settings) {
       super(
@@ -617,7 +617,7 @@ public final class RocksStore implements KvStore {
           EnabledEventCallback.ON_FLUSH_COMPLETED,
           EnabledEventCallback.ON_COMPACTION_COMPLETED);
       beforeWriting = settings.beforeWriting();
-      mergesMayWait = settings.diskBytes() >= RocksOptions.LARGE_DISK_BYTES;
+      compactionsMayWait = settings.diskBytes() >= RocksOptions.LARGE_DISK_BYTES;
     }
 
     void written(long bytes) {
@@ -636,8 +636,8 @@ public final class RocksStore implements KvStore {
 
     @Override
     public void onCompactionBegin(RocksDB db, CompactionJobInfo info) {
-      // Such a merge runs on RocksDB's own thread, which keeps the priority.
-      if (mergesMayWait && info.compactionReason() != CompactionReason.kLevelL0FilesNum) {
+      // Such a compaction runs on RocksDB's own thread, which keeps the priority.
+      if (compactionsMayWait && info.compactionReason() != CompactionReason.kLevelL0FilesNum) {
         ThreadPriority.lowerCurrent();
       }
       beforeWriting.accept(
@@ -653,11 +653,11 @@ public final class RocksStore implements KvStore {
 
     @Override
     public void onCompactionCompleted(RocksDB db, CompactionJobInfo info) {
-      merged();
+      compacted();
     }
 
-    void merged() {
-      merges.incrementAndGet();
+    void compacted() {
+      compactions.incrementAndGet();
       filesChanged.set(true);
     }
   }

@@ -12,19 +12,19 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileMetaData;
 import org.rocksdb.Status;
 
-/// Merges files into the last level one by one, the oldest first.
+/// Compacts files into the last level one by one, the oldest first.
 ///
-/// RocksDB takes several files into a merge. If the disk has no room for them, it tries the same
-/// merge for ever, and the deleted rows that fill the disk never go.
+/// RocksDB takes several files into a compaction. If the disk has no room for them, it tries the
+/// same compaction for ever, and the deleted rows that fill the disk never go.
 final class SingleFileCompactions {
   private static final long MIN_FILE_BYTES = 2 << 20;
 
   private SingleFileCompactions() {}
 
-  /// @param mayMerge told the size of each merge, before it starts
-  /// @param afterMerge called when files have changed
+  /// @param mayCompact told the size of each compaction, before it starts
+  /// @param afterCompaction called when files have changed
   static void run(
-      RocksDB db, ColumnFamilyHandle family, LongPredicate mayMerge, Runnable afterMerge)
+      RocksDB db, ColumnFamilyHandle family, LongPredicate mayCompact, Runnable afterCompaction)
       throws RocksDBException {
     List<LevelMetaData> levels = db.getColumnFamilyMetaData(family).levels();
     int last = levels.size() - 1;
@@ -32,10 +32,10 @@ final class SingleFileCompactions {
       how.setCompression(CompressionType.DISABLE_COMPRESSION_OPTION);
       for (LevelMetaData level : levels.subList(0, last).reversed()) {
         for (SstFileMetaData file : level.files().reversed()) {
-          if (mayMerge.test(overlappingBytes(db, family, level.level(), file))) {
+          if (mayCompact.test(overlappingBytes(db, family, level.level(), file))) {
             how.setOutputFileSizeLimit(Math.max(file.size(), MIN_FILE_BYTES));
-            merge(db, family, file, how, last);
-            afterMerge.run();
+            compact(db, family, file, how, last);
+            afterCompaction.run();
           }
         }
       }
@@ -53,13 +53,13 @@ final class SingleFileCompactions {
         .reduce(file.size(), Long::sum);
   }
 
-  private static void merge(
+  private static void compact(
       RocksDB db, ColumnFamilyHandle family, SstFileMetaData file, CompactionOptions how, int level)
       throws RocksDBException {
     try {
       db.compactFiles(how, family, List.of(file.fileName()), level, 0, null);
     } catch (RocksDBException e) {
-      // Otherwise the merge was too large after all, or another one has taken the file.
+      // Otherwise the compaction was too large after all, or another one has taken the file.
       if (e.getStatus() != null && e.getStatus().getCode() == Status.Code.Corruption) {
         throw e;
       }

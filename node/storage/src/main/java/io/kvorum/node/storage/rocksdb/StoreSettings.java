@@ -8,7 +8,7 @@ import java.util.function.LongConsumer;
 /// @param blockCacheBytes the cache of file blocks, their indexes and filters included
 /// @param unflushedBytes the amount of unflushed data that starts a flush
 /// @param maxOpenFiles how many files the store keeps open
-/// @param diskBytes the size of the disk; a small one gets small files and merges
+/// @param diskBytes the size of the disk; a small one gets small files and compactions
 /// @param beforeWriting told the size of files before they are written, to make room on a full disk
 
 public record StoreSettings(
@@ -36,7 +36,7 @@ public record StoreSettings(
   /// A member needs about this much anyway, so smaller caches would only make it slow.
   private static final long MIN_REQUEST_BYTES = 256 * MEBIBYTE;
 
-  /// Larger flushes are merged less often, but a restart has more to apply.
+  /// Larger flushes are compacted less often, but a restart has more to apply.
   private static final long MAX_UNFLUSHED_BYTES = 192 * MEBIBYTE;
 
   /// Sizes the limits by the memory that is reserved for a member. A cache fills up and stays full,

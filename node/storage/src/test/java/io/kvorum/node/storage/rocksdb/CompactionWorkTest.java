@@ -67,7 +67,7 @@ final class CompactionWorkTest {
       assertThat(readBytes(this::compact)).as("a compaction").isLessThan(2 * CHANGE_BYTES);
       settle(PLENTY);
     }
-    // The order of merges varies. Rewriting the larger store would take 100 times the change.
+    // The order of compactions varies. Rewriting the larger store would take 100 times the change.
     assertThat((writtenBytes() - before) / 10).isBetween(CHANGE_BYTES, 10 * CHANGE_BYTES);
     assertThat(readBytes(this::restart)).as("a restart").isLessThan(CHANGE_BYTES);
   }
@@ -103,8 +103,8 @@ final class CompactionWorkTest {
     try (ReadView _ = kv.view()) {
       compact();
       store.defragment();
-      store.limitMerges(SHORT);
-      assertThat(store.users().now()).as("no merge starts in vain").isOne();
+      store.limitCompactions(SHORT);
+      assertThat(store.users().now()).as("no compaction starts in vain").isOne();
       assertThat(store.bytesOnDisk()).isGreaterThan(8 << 20);
     }
     settle(PLENTY);
@@ -140,10 +140,10 @@ final class CompactionWorkTest {
   private void settle(long freeBytes) {
     store.flush();
     Await.until(
-        "the merges end",
+        "the compactions end",
         Duration.ofMinutes(2),
         () -> {
-          store.limitMerges(freeBytes);
+          store.limitCompactions(freeBytes);
           return store.users().now() == 0
               && store.db().getAggregatedLongProperty("rocksdb.compaction-pending") == 0
               && store.db().getLongProperty("rocksdb.num-running-compactions") == 0;

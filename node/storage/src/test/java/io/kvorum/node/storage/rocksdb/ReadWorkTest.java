@@ -160,7 +160,7 @@ final class ReadWorkTest {
 
   @ParameterizedTest
   @CsvSource({"VALUE, 0", "MOD, 100"})
-  void sortedRangeInPieces_looksUpOnlyTheValuesThatItDropped(SortTarget target, long lookups) {
+  void sortedRangeInChunks_looksUpOnlyTheValuesThatItDropped(SortTarget target, long lookups) {
     putAll(100, 10);
     Work work =
         work(

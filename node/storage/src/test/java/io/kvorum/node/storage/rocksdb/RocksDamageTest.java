@@ -31,7 +31,7 @@ final class RocksDamageTest {
   /// How many places of the file are damaged, one at a time, from its first to its last byte.
   private static final int PLACES = Effort.choose(5, 100);
 
-  /// After a few of them files are merged.
+  /// After a few of them files are compacted.
   private static final int MANY_WRITES = 1_000;
 
   @TempDir private Path directory;
@@ -156,10 +156,10 @@ final class RocksDamageTest {
     Files.write(file, content);
   }
 
-  /// RocksDB merges files by itself, and nobody waits for that.
+  /// RocksDB compacts files by itself, and nobody waits for that.
   @Test
   void damageFoundInTheBackground_stopsTheNextWrite() throws IOException {
-    Path path = directory.resolve("merged");
+    Path path = directory.resolve("compacted");
     write(path);
     damage(path, VALUE_BYTES);
     RocksStore store = RocksStore.open(path, RocksFixture.SMALL, told::add);
@@ -183,7 +183,7 @@ final class RocksDamageTest {
   private Set<Reading> failing(Path damaged, List<byte[]> written, String what) throws IOException {
     Set<Reading> failed = EnumSet.noneOf(Reading.class);
     told.clear();
-    // What is sent stands apart, as in a checkpoint: the store deletes files that it has merged.
+    // What is sent stands apart, as in a checkpoint: the store deletes files that it has compacted.
     Path sent = damaged.resolveSibling(damaged.getFileName() + "-sent");
     RocksFixture.copy(damaged, sent);
     RocksStore store;

@@ -80,7 +80,7 @@ final class RocksStoreTest {
   }
 
   @Test
-  void slowWalk_keepsNoMergedFilesOnTheDisk() {
+  void slowWalk_keepsNoCompactedFilesOnTheDisk() {
     RocksStore store = open();
     List.of("a", "b", "c", "d").forEach(key -> put(store, key, key));
     store.defragment();
@@ -124,11 +124,11 @@ final class RocksStoreTest {
   }
 
   @Test
-  void deletedRows_leaveADiskThatHasNoRoomForOneLargeMerge() {
+  void deletedRows_leaveADiskThatHasNoRoomForOneLargeCompaction() {
     RocksStore store =
         RocksStore.open(
             directory.resolve("db"), RocksFixture.SMALL.onDisk(64 << 20, _ -> {}), _ -> {});
-    store.limitMerges(1);
+    store.limitCompactions(1);
     var random = new SplittableRandom(1);
     KvStore.Batch deletions = store.newBatch();
     for (int file = 0; file < 6; file++) {
@@ -144,14 +144,14 @@ final class RocksStoreTest {
     }
     store.write(deletions);
     store.flush();
-    // A file of deletions is merged soon, but with all the files that it covers.
+    // A file of deletions is compacted soon, but with all the files that it covers.
     assertThat(store.bytesOnDisk()).isGreaterThan(4_800_000);
 
     Await.until(
         "the rows are gone",
         Duration.ofMinutes(1),
         () -> {
-          store.limitMerges(4_500_000);
+          store.limitCompactions(4_500_000);
           return store.bytesOnDisk() < 100_000;
         });
     store.close();

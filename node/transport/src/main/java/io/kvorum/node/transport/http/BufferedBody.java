@@ -50,13 +50,13 @@ public abstract class BufferedBody implements HttpRequestHandler {
   }
 
   @Override
-  public final void piece(byte[] piece) {
+  public final void chunk(byte[] chunk) {
     if (over) {
       return;
     }
-    upload.arrived(piece.length);
-    bytes.writeBytes(piece);
-    reply.maybeExtendBodyTimeout(BODY_MILLIS, bytes.size(), piece.length);
+    upload.arrived(chunk.length);
+    bytes.writeBytes(chunk);
+    reply.maybeExtendBodyTimeout(BODY_MILLIS, bytes.size(), chunk.length);
     if (bytes.size() > maxBytes) {
       end();
       tooLong();

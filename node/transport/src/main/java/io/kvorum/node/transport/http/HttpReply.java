@@ -18,10 +18,10 @@ public interface HttpReply {
 
   /// Starts that timeout again with each 64 KiB, so that a long body can come over a slow link.
   ///
-  /// @param bodyBytes all that has come, with the newest piece
-  default void maybeExtendBodyTimeout(long millis, int bodyBytes, int pieceBytes) {
+  /// @param bodyBytes all that has come, with the newest chunk
+  default void maybeExtendBodyTimeout(long millis, int bodyBytes, int chunkBytes) {
     int step = 64 << 10;
-    if (bodyBytes >= step && bodyBytes % step < pieceBytes) {
+    if (bodyBytes >= step && bodyBytes % step < chunkBytes) {
       bodyWithin(millis);
     }
   }
@@ -34,7 +34,7 @@ public interface HttpReply {
   void begin(HttpAnswer head);
 
   /// Writes a chunk and takes over its buffer. Runs `written` when the write completes.
-  void write(ByteBuf piece, Runnable written);
+  void write(ByteBuf chunk, Runnable written);
 
   /// Like [#write], for a part of one message.
   default void writePart(ByteBuf part, boolean isLast, Runnable written) {

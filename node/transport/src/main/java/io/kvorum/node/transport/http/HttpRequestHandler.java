@@ -1,10 +1,10 @@
 package io.kvorum.node.transport.http;
 
-/// Receives the body of one request, on the connection's event loop. Each piece arrives only after
+/// Receives the body of one request, on the connection's event loop. Each chunk arrives only after
 /// [HttpReply#readMore] has asked for it.
 public interface HttpRequestHandler {
   /// Receives a chunk of the body.
-  void piece(byte[] bytes);
+  void chunk(byte[] bytes);
 
   /// The body is complete.
   void bodyEnded();

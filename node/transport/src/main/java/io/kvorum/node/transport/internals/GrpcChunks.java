@@ -30,7 +30,7 @@ final class GrpcChunks implements ResponseChunks {
   private final int streamId;
   private final boolean isSplit;
 
-  /// The pieces that wait for the headers. Confined to the event loop.
+  /// The chunks that wait for the headers. Confined to the event loop.
   private final List<Map.Entry<ByteBuf, Runnable>> queued = new ArrayList<>();
 
   /// With a direct executor, a call starts while its headers are read. So its stream is the newest.
@@ -65,11 +65,11 @@ final class GrpcChunks implements ResponseChunks {
   }
 
   @Override
-  public void write(ByteBuf piece, Runnable sent) {
+  public void write(ByteBuf chunk, Runnable sent) {
     channel
         .eventLoop()
         .execute(() -> {
-          queued.add(Map.entry(piece, sent));
+          queued.add(Map.entry(chunk, sent));
           if (queued.size() == 1) {
             writeQueued();
           }
@@ -101,23 +101,23 @@ final class GrpcChunks implements ResponseChunks {
     Http2Stream stream = handler.connection().stream(streamId);
     ChannelHandlerContext ctx = channel.pipeline().context(handler);
     if (stream == null || ctx == null || !stream.state().localSideOpen()) {
-      queued.forEach(piece -> piece.getKey().release());
+      queued.forEach(chunk -> chunk.getKey().release());
     } else if (!stream.isHeadersSent()) {
       // The headers are in grpc-java's queue, whose task another thread is just submitting.
       channel.eventLoop().execute(this::writeQueued);
       return;
     } else {
-      queued.forEach(piece -> writeData(ctx, piece.getKey(), piece.getValue()));
+      queued.forEach(chunk -> writeData(ctx, chunk.getKey(), chunk.getValue()));
     }
     queued.clear();
     channel.flush();
   }
 
-  private void writeData(ChannelHandlerContext ctx, ByteBuf piece, Runnable sent) {
+  private void writeData(ChannelHandlerContext ctx, ByteBuf chunk, Runnable sent) {
     ChannelPromise written = ctx.newPromise();
     ConnectionMemory.of(channel)
         .write(
-            piece,
+            chunk,
             written,
             (slice, done) -> {
               ByteBuf data =

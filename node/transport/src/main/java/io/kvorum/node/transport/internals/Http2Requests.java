@@ -14,8 +14,8 @@ import io.netty.util.AsciiString;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Serves HTTP pages on gRPC's HTTP/2 connections. It takes every stream whose content type is not
-/// gRPC.
+/// Serves HTTP endpoints on gRPC's HTTP/2 connections. It takes every stream whose content type is
+/// not gRPC.
 public final class Http2Requests extends Http2FrameListenerDecorator {
 
   private static final AsciiString CONTENT_TYPE = AsciiString.of("content-type");

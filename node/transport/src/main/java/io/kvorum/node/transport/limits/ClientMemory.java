@@ -60,7 +60,7 @@ public final class ClientMemory {
   private final List<LongSupplier> keptByOthers = new CopyOnWriteArrayList<>();
   private final ConnectionMemory own = new ConnectionMemory(this, null);
 
-  /// This object's lock guards the fields below, and the reported figures of each connection.
+  /// This object's lock guards the fields below, and the reported counters of each connection.
   private final LinkedHashSet<ConnectionMemory> connections = new LinkedHashSet<>();
 
   private final FairQueue<Reservation> queue = new FairQueue<>(Reservation::wanted);
@@ -207,13 +207,13 @@ public final class ClientMemory {
 
   // ---- Reservations
 
-  /// @param hadTurn whether the work may pass those that wait
-  synchronized boolean maybeTake(Reservation work, long bytes, boolean hadTurn) {
+  /// @param wasGranted whether the work may pass those that wait
+  synchronized boolean maybeTake(Reservation work, long bytes, boolean wasGranted) {
     ConnectionMemory connection = work.connection;
     boolean taken =
         !connection.isGone
             && (isFree(connection, bytes)
-                || ((hadTurn || queue.size() == 0)
+                || ((wasGranted || queue.size() == 0)
                     && fits(bytes)
                     && !hasItsShare(connection)
                     && !work.share.group().equals(blocking))
@@ -245,7 +245,7 @@ public final class ClientMemory {
   private boolean hasItsShare(ConnectionMemory connection) {
     long free = room() - reserved - unsent;
     return free < room() / 2
-        && connection.reportedUnsent + connection.reservedForPieces
+        && connection.reportedUnsent + connection.reservedForChunks
             > Math.max(FREE_BYTES, free / SHARES);
   }
 
@@ -255,7 +255,7 @@ public final class ClientMemory {
 
   synchronized void take(Reservation work, long bytes) {
     ConnectionMemory connection = work.connection;
-    connection.reservedForPieces += work.isForPieces ? bytes : 0;
+    connection.reservedForChunks += work.isForChunks ? bytes : 0;
     connection.reserved += bytes;
     inTransit.add(work.share.group(), bytes);
     reserved += bytes;
@@ -389,11 +389,11 @@ public final class ClientMemory {
     return blocks ? heaviest : null;
   }
 
-  /// A connection with waiting pieces counts too, because it fills again what it frees.
+  /// A connection with waiting chunks counts too, because it fills again what it frees.
   private long heldBySlowClients() {
     return Stream.concat(
             connections.stream().filter(each -> each.progress.isSlow()),
-            waiting.stream().filter(each -> each.isForPieces).map(each -> each.connection))
+            waiting.stream().filter(each -> each.isForChunks).map(each -> each.connection))
         .distinct()
         .mapToLong(ConnectionMemory::inTransit)
         .sum();
@@ -423,7 +423,7 @@ public final class ClientMemory {
 
   // ---- Connections
 
-  /// Takes a connection's newest figures.
+  /// Takes a connection's newest counters.
   void report(ConnectionMemory connection, long keptNow, long unsentNow) {
     change(() -> {
       if (!connection.isGone) {

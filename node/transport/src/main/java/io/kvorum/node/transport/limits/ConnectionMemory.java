@@ -23,8 +23,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// One connection's part of [ClientMemory]. Its figures change on the connection's event loop. As a
-/// handler in the pipeline, it counts what is written until the socket has taken it.
+/// One connection's part of [ClientMemory]. Its counters change on the connection's event loop. As
+/// a handler in the pipeline, it counts what is written until the socket has taken it.
 public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// How a gRPC server finds the connection of a call, and how the call's handler does.
   public static final Attributes.Key<ConnectionMemory> OF_TRANSPORT =
@@ -98,7 +98,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// Guarded by the pool's lock.
   long reserved;
 
-  long reservedForPieces;
+  long reservedForChunks;
   long reportedKept;
 
   /// The [Share#group] for which `reportedUnsent` counts.
@@ -205,7 +205,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return isMemoryAmple() ? Math.min(bytes, memory.capacity() / 16) : ClientMemory.FREE_BYTES;
   }
 
-  /// Whether the client has stopped, as judged when others cannot wait much longer. Thread-safe.
+  /// Whether the client has stopped, as decided when others cannot wait much longer. Thread-safe.
   public boolean isStalled() {
     return progress.isStalled(true);
   }
@@ -255,8 +255,8 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     changed();
   }
 
-  /// Counts the length of a response that keeps a reservation until its last piece is taken. The
-  /// client's pace is judged by all of it. A negative number ends that.
+  /// Counts the length of a response that keeps a reservation until its last chunk is taken. The
+  /// client's pace is measured over all of it. A negative number ends that.
   public void owe(long bytes) {
     owed += bytes;
     followStall();

@@ -27,7 +27,7 @@ final class HeapBreaker {
   /// When each block began.
   private final Map<Object, Long> blocked = new ConcurrentHashMap<>();
 
-  /// By sender. The figures are halved after input of four times the heap.
+  /// By sender. The counters are halved after input of four times the heap.
   private final Map<Object, Long> input = new HashMap<>();
 
   private long bytesSinceCheck;

@@ -36,17 +36,17 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
 
   private volatile @Nullable Wait wait;
   private volatile boolean closed;
-  private volatile boolean hadTurn;
+  private volatile boolean wasGranted;
   private volatile boolean isKnownToAccount;
   private long sinceNanos;
 
   /// Whether other clients have left too little room for as long as work waits.
   volatile boolean waitedForRoom;
 
-  volatile boolean isForPieces;
+  volatile boolean isForChunks;
 
   private record Wait(
-      long leastBytes, long bytes, Runnable onTurn, @Nullable Runnable onDeadline) {}
+      long leastBytes, long bytes, Runnable onGrant, @Nullable Runnable onDeadline) {}
 
   Reservation(ConnectionMemory connection, Share share) {
     this.share = share;
@@ -82,9 +82,9 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
     return wait != null;
   }
 
-  /// Whether it has had its turn, and has not used it.
+  /// Whether it was granted memory, and has not used it.
   public boolean isUnused() {
-    return hadTurn && needed == 0;
+    return wasGranted && needed == 0;
   }
 
   @Override
@@ -103,7 +103,7 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
   private boolean maybeGrow(long bytes) {
     isKnownToAccount = true;
     synchronized (memory) {
-      boolean grown = !closed && wait == null && memory.maybeTake(this, bytes, hadTurn);
+      boolean grown = !closed && wait == null && memory.maybeTake(this, bytes, wasGranted);
       granted.addAndGet(grown ? bytes : 0);
       return grown;
     }
@@ -140,8 +140,8 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
   }
 
   /// Like [#await], for work that has not fitted and whose whole size is unknown.
-  public void awaitMore(Runnable onTurn, @Nullable Runnable onDeadline) {
-    await(new Wait(needed, Math.max(GROWTH * needed, MAX_STEP_BYTES), onTurn, onDeadline));
+  public void awaitMore(Runnable onGrant, @Nullable Runnable onDeadline) {
+    await(new Wait(needed, Math.max(GROWTH * needed, MAX_STEP_BYTES), onGrant, onDeadline));
   }
 
   /// Gives back what it has, and waits for this many bytes, or for the most that one piece of work
@@ -149,14 +149,14 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
   /// or the connection is closed first.
   ///
   /// @param onDeadline runs after [ClientMemory#MAX_WAIT]; null to wait without a deadline
-  public void await(long bytes, Runnable onTurn, @Nullable Runnable onDeadline) {
-    await(new Wait(0, bytes, onTurn, onDeadline));
+  public void await(long bytes, Runnable onGrant, @Nullable Runnable onDeadline) {
+    await(new Wait(0, bytes, onGrant, onDeadline));
   }
 
   /// Like [#await], for a message that is then sent whatever was granted. The little that slow
   /// clients leave is not enough: the overrun would close them.
-  public void awaitWhole(long bytes, Runnable onTurn, @Nullable Runnable onDeadline) {
-    await(new Wait(Math.min(bytes, memory.room() / 4 * 3), bytes, onTurn, onDeadline));
+  public void awaitWhole(long bytes, Runnable onGrant, @Nullable Runnable onDeadline) {
+    await(new Wait(Math.min(bytes, memory.room() / 4 * 3), bytes, onGrant, onDeadline));
   }
 
   private void await(Wait next) {
@@ -175,7 +175,7 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
   /// Forgets the work so far. It keeps the memory only if it has waited for it.
   public void startAgain() {
     needed = 0;
-    if (!hadTurn) {
+    if (!wasGranted) {
       release();
     }
   }
@@ -186,11 +186,11 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
     release();
   }
 
-  /// Like [#reset], before the next piece of a response. That counts as the connection's backlog at
+  /// Like [#reset], before the next chunk of a response. That counts as the connection's backlog at
   /// once, or a slow client's streams would all get memory before the first has written.
-  public void resetForPiece() {
+  public void resetForChunk() {
     reset();
-    isForPieces = true;
+    isForChunks = true;
   }
 
   @Override
@@ -219,7 +219,7 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
     memory.take(this, -granted.get());
     wait = null;
     granted.set(0);
-    hadTurn = false;
+    wasGranted = false;
   }
 
   long wanted() {
@@ -236,11 +236,11 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
 
   /// Returns what tells the work.
   Runnable grant(long bytes) {
-    Runnable onTurn = Objects.requireNonNull(wait).onTurn();
+    Runnable onGrant = Objects.requireNonNull(wait).onGrant();
     granted.set(bytes);
-    hadTurn = true;
+    wasGranted = true;
     wait = null;
-    return unlessClosed(onTurn);
+    return unlessClosed(onGrant);
   }
 
   /// Returns what tells the work; empty if it has no deadline.

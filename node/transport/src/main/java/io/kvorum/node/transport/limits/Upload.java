@@ -34,7 +34,7 @@ public final class Upload {
 
   /// Whether the request may be read now, if it has up to this length. If not, one of the callbacks
   /// runs later, unless it is released first.
-  public boolean mayRead(long maxLength, Runnable onTurn, Runnable onDeadline) {
+  public boolean mayRead(long maxLength, Runnable onGrant, Runnable onDeadline) {
     if (maxLength <= Reservation.SMALL_BYTES || reservation != null) {
       return reservation == null || awaited > 0;
     }
@@ -50,7 +50,7 @@ public final class Upload {
         bytes,
         () -> {
           granted(bytes);
-          onTurn.run();
+          onGrant.run();
         },
         onDeadline);
     return false;
@@ -107,7 +107,7 @@ public final class Upload {
     kept = bytes;
   }
 
-  /// Counts a piece of the request.
+  /// Counts a chunk of the request.
   public void arrived(long bytes) {
     length += bytes;
     if (awaited > 0) {

@@ -140,7 +140,7 @@ final class Http1Exchange implements HttpReply {
     }
     reading = false;
     if (bytes > 0) {
-      listener.piece(ByteBufUtil.getBytes(content));
+      listener.chunk(ByteBufUtil.getBytes(content));
     }
     if (last) {
       listener.bodyEnded();
@@ -262,8 +262,8 @@ final class Http1Exchange implements HttpReply {
   }
 
   @Override
-  public void write(ByteBuf piece, Runnable written) {
-    ctx.writeAndFlush(new DefaultHttpContent(piece))
+  public void write(ByteBuf chunk, Runnable written) {
+    ctx.writeAndFlush(new DefaultHttpContent(chunk))
         .addListener((ChannelFutureListener) _ -> written.run());
   }
 

@@ -143,13 +143,13 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
     if (rounds.isRoundOver()) {
       queued = true;
       rounds.enqueue(
-          ConnectionMemory.of(ctx.channel()).share(), () -> takeQueuedTurn(ctx, message));
+          ConnectionMemory.of(ctx.channel()).share(), () -> runQueuedSlice(ctx, message));
     } else {
       rounds.runCharged(() -> dispatch(ctx, message));
     }
   }
 
-  private void takeQueuedTurn(ChannelHandlerContext ctx, Object message) {
+  private void runQueuedSlice(ChannelHandlerContext ctx, Object message) {
     queued = false;
     if (!ctx.channel().isActive()) {
       ReferenceCountUtil.release(message);

@@ -37,7 +37,7 @@ final class Http2Exchange implements HttpReply, Http2Requests.Exchange {
   private static final AsciiString CONTENT_LENGTH = AsciiString.of("content-length");
 
   /// The memory of a waiting frame beyond its bytes.
-  private static final int PIECE_BYTES = 32;
+  private static final int CHUNK_BYTES = 32;
 
   private final ChannelHandlerContext ctx;
   private final Http2ConnectionHandler handler;
@@ -131,12 +131,12 @@ final class Http2Exchange implements HttpReply, Http2Requests.Exchange {
     boolean kept = bodyHandler != null && !answered && bytes > 0;
     if (kept) {
       waiting.add(ByteBufUtil.getBytes(data));
-      memory().keep(PIECE_BYTES + bytes);
+      memory().keep(CHUNK_BYTES + bytes);
     }
     if (last) {
       ended();
     } else {
-      handOnInTurn();
+      handOnInSlices();
     }
     return kept ? padding : bytes + padding;
   }
@@ -150,13 +150,13 @@ final class Http2Exchange implements HttpReply, Http2Requests.Exchange {
     if (page != null) {
       LoopRounds.ofClients(loop()).take(memory().share(), page::ask);
     } else {
-      handOnInTurn();
+      handOnInSlices();
     }
   }
 
-  /// Each stream takes its own turns, because one piece of a connection's input can complete
+  /// Each stream gets its own time slices, because one chunk of a connection's input can complete
   /// hundreds of costly requests.
-  private void handOnInTurn() {
+  private void handOnInSlices() {
     if (wanted && (ended || !waiting.isEmpty())) {
       LoopRounds.ofClients(loop()).take(memory().share(), this::handOn);
     }
@@ -171,9 +171,9 @@ final class Http2Exchange implements HttpReply, Http2Requests.Exchange {
     handing = true;
     while (!answered && !waiting.isEmpty() && wanted) {
       wanted = false;
-      byte[] piece = nextPiece();
-      acknowledge(piece.length);
-      listener.piece(piece);
+      byte[] chunk = nextChunk();
+      acknowledge(chunk.length);
+      listener.chunk(chunk);
     }
     if (!answered && ended && waiting.isEmpty() && wanted && !endReported) {
       endReported = true;
@@ -183,10 +183,10 @@ final class Http2Exchange implements HttpReply, Http2Requests.Exchange {
     handing = false;
   }
 
-  private byte[] nextPiece() {
-    byte[] piece = waiting.remove();
-    memory().keep(-PIECE_BYTES - piece.length);
-    return piece;
+  private byte[] nextChunk() {
+    byte[] chunk = waiting.remove();
+    memory().keep(-CHUNK_BYTES - chunk.length);
+    return chunk;
   }
 
   private void acknowledge(int bytes) {
@@ -219,7 +219,7 @@ final class Http2Exchange implements HttpReply, Http2Requests.Exchange {
     }
     exchanges.remove(this);
     while (!waiting.isEmpty()) {
-      var _ = nextPiece();
+      var _ = nextChunk();
     }
     cancelDeadline();
     if (bodyHandler != null && !answered) {
@@ -241,7 +241,7 @@ final class Http2Exchange implements HttpReply, Http2Requests.Exchange {
   @Override
   public void readMore() {
     wanted = true;
-    ctx.executor().execute(this::handOnInTurn);
+    ctx.executor().execute(this::handOnInSlices);
   }
 
   @Override
@@ -309,11 +309,11 @@ final class Http2Exchange implements HttpReply, Http2Requests.Exchange {
   }
 
   @Override
-  public void write(ByteBuf piece, Runnable written) {
+  public void write(ByteBuf chunk, Runnable written) {
     if (stream() == null) {
-      piece.release();
+      chunk.release();
     } else {
-      writeData(piece, false).addListener(_ -> written.run());
+      writeData(chunk, false).addListener(_ -> written.run());
       ctx.channel().flush();
     }
   }
@@ -356,7 +356,7 @@ final class Http2Exchange implements HttpReply, Http2Requests.Exchange {
     exchanges.remove(this);
     cancelDeadline();
     while (!waiting.isEmpty()) {
-      acknowledge(nextPiece().length);
+      acknowledge(nextChunk().length);
     }
   }
 

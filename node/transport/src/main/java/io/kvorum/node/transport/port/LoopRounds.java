@@ -14,14 +14,15 @@ import java.util.function.LongSupplier;
 ///
 /// [TimeSlices] cannot cut a request in two, and parsing a large one takes a tenth of a second or
 /// more. A few of them in a row would delay Raft's heartbeats until another member is elected. So
-/// connections take their turns in rounds. When a round's time is used up, the others queue for the
-/// next one, and the loop does its other work in between. That queue is a [FairQueue] of time, so
-/// cheap turns overtake a flood of costly ones.
+/// connections get their time slices in rounds. When a round's time is used up, the others queue
+/// for the next one, and the loop does its other work in between. That queue is a [FairQueue] of
+/// time, so short time slices overtake a flood of long ones.
 ///
 /// It belongs to its event loop.
 public final class LoopRounds {
 
-  /// A request waits for a round at each of its steps. A round ends with the turn that exceeds it.
+  /// A request waits for a round at each of its steps. A round ends with the time slice that
+  /// exceeds it.
   public static final long ROUND_NANOS = 2_000_000;
 
   /// One write causes several events. With equal rounds, a busy loop would accept writes faster
@@ -34,16 +35,16 @@ public final class LoopRounds {
   private final EventExecutor loop;
   private final long roundNanos;
   private final LongSupplier cpuNanos;
-  private final FairQueue<Turn> queue = new FairQueue<>(_ -> 1);
+  private final FairQueue<Slice> queue = new FairQueue<>(_ -> 1);
   private long spentNanos;
   private boolean scheduled;
 
-  /// A class, because two turns with the same work are not equal.
-  private static final class Turn {
+  /// A class, because two time slices with the same work are not equal.
+  private static final class Slice {
     final Share owner;
     final Runnable work;
 
-    Turn(Share owner, Runnable work) {
+    Slice(Share owner, Runnable work) {
       this.owner = owner;
       this.work = work;
     }
@@ -89,25 +90,25 @@ public final class LoopRounds {
     return rounds.get();
   }
 
-  /// Runs a turn and counts its length: now, or in a later round if this one is over.
+  /// Runs a time slice and counts its length: now, or in a later round if this one is over.
   ///
   /// @param owner whose share of the time it uses
-  public void take(Share owner, Runnable turn) {
+  public void take(Share owner, Runnable slice) {
     if (isRoundOver()) {
-      enqueue(owner, () -> runCharged(turn));
+      enqueue(owner, () -> runCharged(slice));
     } else {
-      runCharged(turn);
+      runCharged(slice);
     }
   }
 
-  /// Runs a turn now and counts its length.
-  void runCharged(Runnable turn) {
+  /// Runs a time slice now and counts its length.
+  void runCharged(Runnable slice) {
     long before = spentNanos;
     long began = System.nanoTime();
     try {
-      turn.run();
+      slice.run();
     } finally {
-      // A turn within this one has been counted already.
+      // A time slice within this one has been counted already.
       spentNanos = Math.max(spentNanos, before + System.nanoTime() - began);
     }
   }
@@ -117,14 +118,14 @@ public final class LoopRounds {
     return spentNanos >= roundNanos;
   }
 
-  /// Counts the length of a turn.
+  /// Counts the length of a time slice.
   void charge(long nanos) {
     spentNanos += nanos;
   }
 
-  /// Queues a turn for a later round.
-  void enqueue(Share owner, Runnable turn) {
-    queue.add(owner, new Turn(owner, turn));
+  /// Queues a time slice for a later round.
+  void enqueue(Share owner, Runnable slice) {
+    queue.add(owner, new Slice(owner, slice));
     scheduleRound();
   }
 
@@ -142,16 +143,16 @@ public final class LoopRounds {
     long cpuAtStart = cpuNanos.getAsLong();
     try {
       for (int left = queue.size(); left > 0 && !isRoundOver(); left--) {
-        Turn turn = queue.remove();
+        Slice slice = queue.remove();
         long before = spentNanos;
-        turn.work.run();
+        slice.work.run();
         long nanos = spentNanos - before;
         if (nanos > ROUND_NANOS) {
           // The process may have been paused or throttled. If the owner paid for that, it would
-          // get no turn until all others had worked for as long.
+          // get no time slice until all others had worked for as long.
           nanos = Math.clamp(cpuNanos.getAsLong() - cpuAtStart, ROUND_NANOS, nanos);
         }
-        queue.spent(turn.owner, nanos);
+        queue.spent(slice.owner, nanos);
       }
     } finally {
       scheduleRound();

@@ -12,10 +12,10 @@ import java.util.concurrent.ThreadFactory;
 /// thread starts with its first connection.
 ///
 /// A request on the shared loop reaches Raft without waking a thread. But Raft waits while the
-/// connections take their turns, see [LoopRounds], so their number is limited.
+/// connections get their time slices, see [LoopRounds], so their number is limited.
 final class SharedLoopGroup extends MultiThreadIoEventLoopGroup {
 
-  /// Bounds the work that no turn counts, such as decrypting and writing.
+  /// Bounds the work that no time slice counts, such as decrypting and writing.
   static final int MAX_SHARING_CONNECTIONS = 128;
 
   private final IoEventLoop shared = super.next();

@@ -13,22 +13,22 @@ import java.util.function.Supplier;
 /// and reading pauses, until the other connections have had their turn.
 public final class TimeSlices extends ChannelDuplexHandler {
 
-  /// Long enough that the cost of scheduling the next turn is negligible.
-  static final long TURN_NANOS = 1_000_000;
+  /// Long enough that the cost of scheduling the next time slice is negligible.
+  static final long SLICE_NANOS = 1_000_000;
 
-  /// The size of the pieces passed on adapts to their cost. It shrinks while they are slow and
+  /// The size of the chunks passed on adapts to their cost. It shrinks while they are slow and
   /// grows while they are fast, so that normal input is rarely split.
-  static final int MIN_PIECE_BYTES = 256;
+  static final int MIN_CHUNK_BYTES = 256;
 
-  private static final int MAX_PIECE_BYTES = 64 * 1024;
+  private static final int MAX_CHUNK_BYTES = 64 * 1024;
 
   private final LongSupplier nanos;
   private final LoopRounds rounds;
   private final Supplier<Share> share;
   private final ArrayDeque<ByteBuf> waiting = new ArrayDeque<>();
-  private int pieceBytes = 4 * 1024;
+  private int chunkBytes = 4 * 1024;
 
-  /// Whether the next turn is scheduled.
+  /// Whether the next time slice is scheduled.
   private boolean resting;
 
   TimeSlices(LongSupplier nanos, LoopRounds rounds, Supplier<Share> share) {
@@ -37,7 +37,7 @@ public final class TimeSlices extends ChannelDuplexHandler {
     this.nanos = nanos;
   }
 
-  /// A client takes its turns in the rounds that all clients of its loop share.
+  /// A client gets its time slices in the rounds that all clients of its loop share.
   static TimeSlices ofClient(ChannelHandlerContext ctx) {
     return of(ctx, LoopRounds.ofClients(ctx.executor()));
   }
@@ -60,20 +60,20 @@ public final class TimeSlices extends ChannelDuplexHandler {
     if (rounds.isRoundOver()) {
       rest(ctx);
     } else {
-      takeTurn(ctx);
+      runSlice(ctx);
     }
   }
 
-  private void takeTurn(ChannelHandlerContext ctx) {
+  private void runSlice(ChannelHandlerContext ctx) {
     long began = nanos.getAsLong();
     long spent = 0;
-    while (!waiting.isEmpty() && spent < TURN_NANOS) {
-      ctx.fireChannelRead(nextPiece());
+    while (!waiting.isEmpty() && spent < SLICE_NANOS) {
+      ctx.fireChannelRead(nextChunk());
       long now = nanos.getAsLong() - began;
-      if (now - spent > TURN_NANOS / 2) {
-        pieceBytes = Math.max(MIN_PIECE_BYTES, pieceBytes / 2);
-      } else if (now - spent < TURN_NANOS / 8) {
-        pieceBytes = Math.min(MAX_PIECE_BYTES, 2 * pieceBytes);
+      if (now - spent > SLICE_NANOS / 2) {
+        chunkBytes = Math.max(MIN_CHUNK_BYTES, chunkBytes / 2);
+      } else if (now - spent < SLICE_NANOS / 8) {
+        chunkBytes = Math.min(MAX_CHUNK_BYTES, 2 * chunkBytes);
       }
       spent = now;
     }
@@ -83,11 +83,11 @@ public final class TimeSlices extends ChannelDuplexHandler {
     }
   }
 
-  private ByteBuf nextPiece() {
+  private ByteBuf nextChunk() {
     ByteBuf next = waiting.element();
-    return next.readableBytes() <= pieceBytes
+    return next.readableBytes() <= chunkBytes
         ? waiting.remove()
-        : next.readRetainedSlice(pieceBytes);
+        : next.readRetainedSlice(chunkBytes);
   }
 
   private void rest(ChannelHandlerContext ctx) {
@@ -101,7 +101,7 @@ public final class TimeSlices extends ChannelDuplexHandler {
     if (waiting.isEmpty()) {
       return;
     }
-    takeTurn(ctx);
+    runSlice(ctx);
     ctx.fireChannelReadComplete();
     if (!resting) {
       ctx.channel().config().setAutoRead(true);

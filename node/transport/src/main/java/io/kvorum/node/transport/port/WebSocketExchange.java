@@ -90,16 +90,16 @@ final class WebSocketExchange implements HttpReply {
           ctx.writeAndFlush(new PongWebSocketFrame(ping.content().retain()))
               .addListener(_ -> readMore());
       case PongWebSocketFrame _ -> readMore();
-      case WebSocketFrame piece when !ended -> bodyHandler.piece(bytes(piece));
+      case WebSocketFrame chunk when !ended -> bodyHandler.chunk(bytes(chunk));
       // The end of the upgrade request.
       case Object _ -> readMore();
     }
   }
 
   /// Returns a frame's bytes. A newline after the last fragment marks the message as complete.
-  private static byte[] bytes(WebSocketFrame piece) {
-    byte[] bytes = ByteBufUtil.getBytes(piece.content());
-    if (!piece.isFinalFragment()) {
+  private static byte[] bytes(WebSocketFrame chunk) {
+    byte[] bytes = ByteBufUtil.getBytes(chunk.content());
+    if (!chunk.isFinalFragment()) {
       return bytes;
     }
     byte[] line = Arrays.copyOf(bytes, bytes.length + 1);

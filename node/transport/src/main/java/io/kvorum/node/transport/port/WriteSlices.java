@@ -10,18 +10,18 @@ import java.nio.channels.ClosedChannelException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Limits how much output a connection encrypts and sends in one turn of its event loop. The rest
-/// waits here until the other connections have had their turn, so a large response does not delay
-/// their watch events. [TimeSlices] does the same for input.
+/// Limits how much output a connection encrypts and sends in one time slice of its event loop. The
+/// rest waits here until the other connections have had their turn, so a large response does not
+/// delay their watch events. [TimeSlices] does the same for input.
 ///
 /// Waiting bytes count against the channel's writability. HTTP/2 therefore holds back further data,
 /// and can still put a small response between the frames of a large one.
 final class WriteSlices extends ChannelOutboundHandlerAdapter {
 
   /// Encrypting and sending this much takes about a millisecond.
-  static final int TURN_BYTES = 256 * 1024;
+  static final int SLICE_BYTES = 256 * 1024;
 
-  /// Not null while the next turn is scheduled.
+  /// Not null while the next time slice is scheduled.
   private @Nullable PendingWriteQueue waiting;
 
   /// Bytes passed on since the last pause.
@@ -36,9 +36,9 @@ final class WriteSlices extends ChannelOutboundHandlerAdapter {
   @Override
   public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
     var bytes = (ByteBuf) message;
-    while (bytes.readableBytes() > TURN_BYTES) {
+    while (bytes.readableBytes() > SLICE_BYTES) {
       // If a slice fails, the connection closes and the last slice fails too.
-      writeSlice(ctx, bytes.readRetainedSlice(TURN_BYTES), ctx.newPromise());
+      writeSlice(ctx, bytes.readRetainedSlice(SLICE_BYTES), ctx.newPromise());
     }
     writeSlice(ctx, bytes, promise);
   }
@@ -49,32 +49,32 @@ final class WriteSlices extends ChannelOutboundHandlerAdapter {
       return;
     }
     written += slice.readableBytes();
-    if (written >= TURN_BYTES) {
+    if (written >= SLICE_BYTES) {
       waiting = new PendingWriteQueue(ctx);
-      scheduleTurn(ctx);
+      scheduleSlice(ctx);
     }
     var _ = ctx.write(slice, promise);
   }
 
-  private void scheduleTurn(ChannelHandlerContext ctx) {
+  private void scheduleSlice(ChannelHandlerContext ctx) {
     LoopRounds rounds = LoopRounds.ofResponses(ctx.executor());
-    rounds.enqueue(share.get(), () -> rounds.runCharged(() -> takeTurn(ctx)));
+    rounds.enqueue(share.get(), () -> rounds.runCharged(() -> runSlice(ctx)));
   }
 
-  private void takeTurn(ChannelHandlerContext ctx) {
+  private void runSlice(ChannelHandlerContext ctx) {
     PendingWriteQueue queue = waiting;
     if (queue == null) {
       return;
     }
     written = 0;
-    while (written < TURN_BYTES && queue.current() instanceof ByteBuf slice) {
+    while (written < SLICE_BYTES && queue.current() instanceof ByteBuf slice) {
       written += slice.readableBytes();
       var _ = queue.removeAndWrite();
     }
-    if (written < TURN_BYTES) {
+    if (written < SLICE_BYTES) {
       waiting = null;
     } else {
-      scheduleTurn(ctx);
+      scheduleSlice(ctx);
     }
     ctx.flush();
   }

@@ -93,7 +93,7 @@ public enum ApiError {
   STANDBY(
       Status.Code.FAILED_PRECONDITION,
       "kvorum: this cluster is a standby, and takes no writes until its cut-over"),
-  /// The response alone exceeds the memory for all responses, or 2 GiB if it is sent in pieces.
+  /// The response alone exceeds the memory for all responses, or 2 GiB if it is sent in chunks.
   ANSWER_TOO_LARGE(
       Status.Code.RESOURCE_EXHAUSTED,
       "kvorum: the response is too large for this member's memory; read the range"

@@ -31,7 +31,7 @@ public final class RequestDecoding {
 
   /// The methods that may use [ResponseChunks]. grpc-java is told that they stream: only then does
   /// it send the headers at once, and let a call succeed without a message.
-  private static final Set<String> IN_PIECES =
+  private static final Set<String> IN_CHUNKS =
       Set.of("etcdserverpb.KV/Range", "etcdserverpb.KV/Txn", "etcdserverpb.KV/DeleteRange");
 
   /// More than the objects of the fullest batch of entries or copied changes. Its sender would
@@ -52,7 +52,7 @@ public final class RequestDecoding {
   private static <Q, S> ServerMethodDefinition<Read<Q>, S> readable(
       ServerMethodDefinition<Q, S> method) {
     MethodDescriptor<Q, S> own = method.getMethodDescriptor();
-    boolean inPieces = IN_PIECES.contains(own.getFullMethodName());
+    boolean inChunks = IN_CHUNKS.contains(own.getFullMethodName());
     long maxObjectBytes =
         Methods.mayCarryBatches(own.getFullMethodName())
             ? BATCH_OBJECT_BYTES
@@ -61,7 +61,7 @@ public final class RequestDecoding {
         own.toBuilder(
                 new Reader<>(own.getRequestMarshaller(), measuredType(own), maxObjectBytes),
                 own.getResponseMarshaller())
-            .setType(inPieces ? MethodDescriptor.MethodType.SERVER_STREAMING : own.getType())
+            .setType(inChunks ? MethodDescriptor.MethodType.SERVER_STREAMING : own.getType())
             .build();
     ServerCallHandler<Q, S> handler = method.getServerCallHandler();
     return ServerMethodDefinition.create(
@@ -70,9 +70,9 @@ public final class RequestDecoding {
           var inner = new Call<>(call, own);
           ConnectionMemory connection = call.getAttributes().get(ConnectionMemory.OF_TRANSPORT);
           Context context = Context.current().withValue(ConnectionMemory.OF_CALL, connection);
-          var pieces = call.getAttributes().get(ResponseChunks.OF_TRANSPORT);
-          if (inPieces && pieces != null) {
-            context = context.withValue(ResponseChunks.OF_CALL, pieces.apply(inner, headers));
+          var chunks = call.getAttributes().get(ResponseChunks.OF_TRANSPORT);
+          if (inChunks && chunks != null) {
+            context = context.withValue(ResponseChunks.OF_CALL, chunks.apply(inner, headers));
           }
           return new Listener<>(inner, Contexts.interceptCall(context, inner, headers, handler));
         });

@@ -38,7 +38,7 @@ final class BufferedBodyTest {
         };
 
     for (int i = 0; i < 20; i++) {
-      body.piece(new byte[10_000]);
+      body.chunk(new byte[10_000]);
     }
 
     assertThat(timeouts).containsExactly(60_000L, 60_000L, 60_000L);

@@ -68,14 +68,14 @@ final class ClientMemoryTest {
     }
 
     void sendInTurn(int bytes) {
-      Reservation piece = connection.reservation();
-      var _ = channel.closeFuture().addListener(_ -> piece.close());
-      piece.resetForPiece();
-      piece.await(
+      Reservation chunk = connection.reservation();
+      var _ = channel.closeFuture().addListener(_ -> chunk.close());
+      chunk.resetForChunk();
+      chunk.await(
           bytes,
           () -> {
             send(bytes);
-            piece.close();
+            chunk.close();
           },
           null);
     }
@@ -104,20 +104,20 @@ final class ClientMemoryTest {
   }
 
   @Test
-  void modestClient_overtakesAGreedyOne_andSmallWorkNeverWaits() {
+  void lightClient_overtakesAGreedyOne_andSmallWorkNeverWaits() {
     var greedy = new Client();
     Reservation first = greedy.ask("first", CAPACITY);
     List<Reservation> more =
         List.of(greedy.ask("a", 12 * MEBIBYTE), greedy.ask("b", 12 * MEBIBYTE));
-    Reservation modest = new Client().ask("modest", 13 * MEBIBYTE);
+    Reservation light = new Client().ask("light", 13 * MEBIBYTE);
     new Client().ask("small", ClientMemory.FREE_BYTES);
 
-    for (Reservation done : List.of(first, more.getFirst(), modest)) {
+    for (Reservation done : List.of(first, more.getFirst(), light)) {
       done.close();
       pass(Duration.ZERO);
     }
 
-    assertThat(events).containsExactly("first", "small", "a", "modest", "b");
+    assertThat(events).containsExactly("first", "small", "a", "light", "b");
   }
 
   @Test
@@ -128,14 +128,14 @@ final class ClientMemoryTest {
     assertThat(large.maybeTake(8 * MEBIBYTE)).isFalse();
     assertThat(large.isTooLarge()).isFalse();
     large.awaitMore(() -> events.add("large"), null);
-    new Client().ask("modest", MEBIBYTE);
+    new Client().ask("light", MEBIBYTE);
     pass(Duration.ofSeconds(1));
-    assertThat(events).containsExactly("modest");
+    assertThat(events).containsExactly("light");
 
     crowd.channel.close().syncUninterruptibly();
     pass(Duration.ofSeconds(1));
 
-    assertThat(events).containsExactly("modest", "large");
+    assertThat(events).containsExactly("light", "large");
   }
 
   @Test
@@ -176,15 +176,15 @@ final class ClientMemoryTest {
         .connection
         .reservation()
         .awaitWhole(12 * MEBIBYTE, () -> events.add("whole"), null);
-    new Client().ask("modest", MEBIBYTE);
+    new Client().ask("light", MEBIBYTE);
     pass(Duration.ofSeconds(3));
-    assertThat(events).containsExactly("modest");
+    assertThat(events).containsExactly("light");
 
     slow.read(Integer.MAX_VALUE);
     pass(Duration.ofSeconds(1));
     pass(Duration.ofSeconds(1));
 
-    assertThat(events).containsExactly("modest", "whole");
+    assertThat(events).containsExactly("light", "whole");
   }
 
   @Test
@@ -200,17 +200,17 @@ final class ClientMemoryTest {
 
   @Test
   void stalledConnection_isClosedOnlyWhenOthersWait() {
-    Client deaf = new Client().send(7 * MEBIBYTE);
+    Client stalled = new Client().send(7 * MEBIBYTE);
     Client reading = new Client().send(8 * MEBIBYTE);
     pass(Duration.ofHours(1));
-    assertThat(deaf.channel.isOpen()).isTrue();
+    assertThat(stalled.channel.isOpen()).isTrue();
 
     reading.read(8);
     new Client().ask("waiter", 4 * MEBIBYTE);
     pass(Duration.ofSeconds(1));
 
     assertThat(events).containsExactly("waiter");
-    assertThat(deaf.channel.isOpen()).isFalse();
+    assertThat(stalled.channel.isOpen()).isFalse();
     assertThat(reading.channel.isOpen()).isTrue();
   }
 
@@ -256,7 +256,7 @@ final class ClientMemoryTest {
   }
 
   @Test
-  void readerThatKeepsAReservation_isJudgedByItsWholeResponse() {
+  void readerThatKeepsAReservation_isMeasuredByItsWholeResponse() {
     var crawling = new Client();
     crawling.ask("long", CAPACITY / 2);
     crawling.connection.owe(1_000 * MEBIBYTE);
@@ -358,12 +358,12 @@ final class ClientMemoryTest {
 
   @Test
   void overdraft_closesTheStalledConnection_ratherThanALargerOneThatReads() {
-    Client deaf = new Client().send(8 * MEBIBYTE);
+    Client stalled = new Client().send(8 * MEBIBYTE);
     pass(Duration.ofSeconds(1));
     Client reading = new Client().send(14 * MEBIBYTE);
     pass(Duration.ZERO);
 
-    assertThat(deaf.channel.isOpen()).isFalse();
+    assertThat(stalled.channel.isOpen()).isFalse();
     assertThat(reading.channel.isOpen()).isTrue();
   }
 

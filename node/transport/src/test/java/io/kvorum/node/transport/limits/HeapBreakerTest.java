@@ -33,7 +33,7 @@ final class HeapBreakerTest {
   }
 
   @Test
-  void heapThatStaysFull_admitsAModestSender() {
+  void heapThatStaysFull_admitsALightSender() {
     liveBytes = HEAP;
     assertThat(isOpen(send("root", MEBIBYTE / 2))).isTrue();
   }

@@ -11,13 +11,13 @@ import java.net.InetSocketAddress;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/// Strangers choose what stands in these lines, and how often.
+/// Untrusted clients choose what is in these lines, and how often.
 final class RejectionLogTest {
 
   private static final int MANY = 10_000;
 
   @Test
-  void strangers_canNeitherFillTheLog_norForgeALine() {
+  void untrustedClients_canNeitherFillTheLog_norForgeALine() {
     var lines = new ListAppender<ILoggingEvent>();
     lines.start();
     var log = (Logger) LoggerFactory.getLogger("security");

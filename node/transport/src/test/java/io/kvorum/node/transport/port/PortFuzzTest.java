@@ -286,7 +286,7 @@ final class PortFuzzTest extends FuzzTarget {
     }
 
     @Override
-    public void piece(byte[] bytes) {
+    public void chunk(byte[] bytes) {
       reply.write(buffers.buffer().writeBytes(bytes), reply::readMore);
     }
 

@@ -39,7 +39,7 @@ final class TimeSlicesTest {
   }
 
   @Test
-  void dearBytes_waitForTheNextTurn_andNothingIsLost() {
+  void costlyBytes_waitForTheNextSlice_andNothingIsLost() {
     long nanosPerByte = 1_000;
     EmbeddedChannel connection = connection(nanosPerByte);
     var _ = connection.writeOneInbound(Unpooled.wrappedBuffer(new byte[SENT_BYTES]));
@@ -52,7 +52,8 @@ final class TimeSlicesTest {
       longest = read > SENT_BYTES / 2 ? Math.max(longest, clock.get() - before) : 0;
     }
     assertThat(longest)
-        .isLessThanOrEqualTo(TimeSlices.TURN_NANOS + TimeSlices.MIN_PIECE_BYTES * 4 * nanosPerByte);
+        .isLessThanOrEqualTo(
+            TimeSlices.SLICE_NANOS + TimeSlices.MIN_CHUNK_BYTES * 4 * nanosPerByte);
     assertThat(connection.config().isAutoRead()).isTrue();
   }
 
@@ -70,12 +71,12 @@ final class TimeSlicesTest {
   }
 
   @Test
-  void cheapTurn_overtakesAFloodOfCostlyOnes() {
+  void shortSlice_overtakesAFloodOfLongOnes() {
     var served = new ArrayList<String>();
     rounds.charge(LoopRounds.ROUND_NANOS);
-    for (int turn = 0; turn < 100; turn++) {
+    for (int slice = 0; slice < 100; slice++) {
       rounds.enqueue(
-          Share.of(turn % 10),
+          Share.of(slice % 10),
           () -> {
             rounds.charge(LoopRounds.ROUND_NANOS);
             served.add("costly");
@@ -92,7 +93,7 @@ final class TimeSlicesTest {
   }
 
   @Test
-  void longTurn_costsItsOwnerLaterOnes_unlessTheProcessWasPaused() {
+  void longSlice_costsItsOwnerLaterOnes_unlessTheProcessWasPaused() {
     long nanos = 200 * LoopRounds.ROUND_NANOS;
     assertThat(turnsOfAnotherAfter("paused", nanos, 0)).isLessThan(5);
     assertThat(turnsOfAnotherAfter("busy", nanos, nanos)).isEqualTo(100);
@@ -109,7 +110,7 @@ final class TimeSlicesTest {
           clock.addAndGet(cpuNanos);
         });
     rounds.enqueue(own, () -> served.add(client));
-    for (int turn = 0; turn < 100; turn++) {
+    for (int slice = 0; slice < 100; slice++) {
       rounds.enqueue(
           another,
           () -> {

@@ -1,6 +1,6 @@
 package io.kvorum.node.transport.port;
 
-import static io.kvorum.node.transport.port.WriteSlices.TURN_BYTES;
+import static io.kvorum.node.transport.port.WriteSlices.SLICE_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.transport.limits.Share;
@@ -17,10 +17,10 @@ import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 
-/// How much a connection sends in one turn of its event loop.
+/// How much a connection sends in one time slice of its event loop.
 final class WriteSlicesTest {
 
-  /// Stands in for TLS and the socket. Only the test starts turns, since nothing passes it.
+  /// Stands in for TLS and the socket. Only the test starts time slices, since nothing passes it.
   private static final class Wire extends ChannelOutboundHandlerAdapter {
     final EmbeddedChannel connection =
         new EmbeddedChannel(this, new WriteSlices(() -> Share.of(this)));
@@ -46,7 +46,7 @@ final class WriteSlicesTest {
   }
 
   @Test
-  void anyWrites_arriveInOrder_inBoundedTurns() {
+  void anyWrites_arriveInOrder_inBoundedSlices() {
     Seeds.forEach(
         50,
         random -> {
@@ -63,7 +63,7 @@ final class WriteSlicesTest {
             } else {
               wire.connection.runScheduledPendingTasks();
             }
-            assertThat(wire.flushed - before).isLessThan(2 * TURN_BYTES);
+            assertThat(wire.flushed - before).isLessThan(2 * SLICE_BYTES);
           }
           assertThat(wire.flushed).isEqualTo(expected.size());
           assertThat(wire.written.toByteArray()).isEqualTo(expected.toByteArray());
@@ -79,23 +79,23 @@ final class WriteSlicesTest {
   @Test
   void waitingOutput_makesTheChannelUnwritable_andIsSentBeforeAClose() {
     var wire = new Wire();
-    ChannelFuture response = wire.send(new byte[10 * TURN_BYTES]);
+    ChannelFuture response = wire.send(new byte[10 * SLICE_BYTES]);
     assertThat(wire.connection.isWritable()).isFalse();
     var _ = wire.connection.pipeline().close();
     assertThat(response.isSuccess()).isTrue();
-    assertThat(wire.flushed).isEqualTo(10 * TURN_BYTES);
+    assertThat(wire.flushed).isEqualTo(10 * SLICE_BYTES);
   }
 
   @Test
-  void turn_waitsForTheNextRound_whenOthersHaveUsedThisOne() {
+  void slice_waitsForTheNextRound_whenOthersHaveUsedThisOne() {
     var wire = new Wire();
     LoopRounds rounds = LoopRounds.ofResponses(wire.connection.eventLoop());
     rounds.enqueue(Share.of("other"), () -> rounds.charge(LoopRounds.RESPONSE_ROUND_NANOS));
-    var _ = wire.send(new byte[2 * TURN_BYTES]);
+    var _ = wire.send(new byte[2 * SLICE_BYTES]);
 
     for (int round = 1; round <= 2; round++) {
       wire.connection.runScheduledPendingTasks();
-      assertThat(wire.flushed).isEqualTo(round * TURN_BYTES);
+      assertThat(wire.flushed).isEqualTo(round * SLICE_BYTES);
     }
   }
 }

@@ -168,7 +168,7 @@ final class KeyPairCompatibilityIT {
 
   private Program.Launch etcdctl(String address) {
     return Program.command("etcdctl", "put", "a", "b", "--endpoints=https://" + address + ":2379")
-        .patient()
+        .withLongTimeouts()
         .with("--cert=pair.crt", "--key=pair.key", "--cacert=ca.crt")
         .in(directory);
   }

@@ -666,7 +666,7 @@ final class Workspace implements Keyspace {
     @Override
     public Bytes key() {
       if (key == null) {
-        throw new IllegalStateException("the walk stands on no key");
+        throw new IllegalStateException("the cursor is at no key");
       }
       return key;
     }

@@ -67,7 +67,7 @@ public final class Access {
           null,
           AuthRejection.USER_EMPTY,
           AuthRejection.USER_EMPTY);
-  private static final Access STRANGER =
+  private static final Access UNKNOWN_USER =
       new Access(
           Accounts.NONE,
           false,
@@ -97,7 +97,7 @@ public final class Access {
               null,
               AuthRejection.OLD_REVISION,
               AuthRejection.PERMISSION_DENIED)
-          : STRANGER;
+          : UNKNOWN_USER;
     }
     return new Access(
         accounts,

@@ -13,9 +13,9 @@ import io.kvorum.node.core.kv.store.StoredVersion;
 import java.util.ArrayDeque;
 import java.util.List;
 
-/// The field `kvs` of a range response, which is measured first and then written in pieces.
+/// The field `kvs` of a range response, which is measured first and then written in chunks.
 ///
-/// Measuring reads no large value that is still current. Between pieces it holds only a position,
+/// Measuring reads no large value that is still current. Between chunks it holds only a position,
 /// or what it has sorted. Any view that can read the revision gives the same bytes.
 public final class RangeScan {
   /// The most that the tags and numbers of one key-value take.
@@ -101,7 +101,7 @@ public final class RangeScan {
     return remainingBytes;
   }
 
-  /// The size of the largest key-value. A piece must have room for it.
+  /// The size of the largest key-value. A chunk must have room for it.
   public int largestBytes() {
     return largestBytes;
   }
@@ -112,36 +112,36 @@ public final class RangeScan {
       return false;
     }
     Keyspace keys = view.keysOf(revision);
-    var piece = new Piece(view.reader(), maxBytes, sink);
+    var chunk = new Chunk(view.reader(), maxBytes, sink);
     if (query.isInKeyOrder()) {
-      writeInKeyOrder(keys, piece);
+      writeInKeyOrder(keys, chunk);
     }
-    while (!sorted.isEmpty() && piece.maybeAdd(sorted.element().key(), sorted.element().head())) {
+    while (!sorted.isEmpty() && chunk.maybeAdd(sorted.element().key(), sorted.element().head())) {
       sorted.remove();
     }
     return true;
   }
 
-  private void writeInKeyOrder(Keyspace keys, Piece piece) {
+  private void writeInKeyOrder(Keyspace keys, Chunk chunk) {
     try (KeyWalk walk = keys.walk(new KeyRange(nextKey, query.range().end()))) {
       while (remainingBytes > 0) {
         Invariant.check(walk.next(), "a revision keeps its keys");
         nextKey = walk.key();
         StoredVersion head = walk.head();
-        if (query.filter().passes(head.of(nextKey)) && !piece.maybeAdd(nextKey, head)) {
+        if (query.filter().passes(head.of(nextKey)) && !chunk.maybeAdd(nextKey, head)) {
           return;
         }
       }
     }
   }
 
-  private final class Piece {
+  private final class Chunk {
     private final KvStore.Reader reader;
     private final Sink sink;
     private int freeBytes;
     private byte[] fields = Rows.NOTHING;
 
-    Piece(KvStore.Reader reader, int freeBytes, Sink sink) {
+    Chunk(KvStore.Reader reader, int freeBytes, Sink sink) {
       this.reader = reader;
       this.freeBytes = freeBytes;
       this.sink = sink;

@@ -240,7 +240,7 @@ public final class SortedTree<V> {
 
     private Node<V> here() {
       if (current == null) {
-        throw new IllegalStateException("the walk stands on no entry");
+        throw new IllegalStateException("the cursor is at no entry");
       }
       return current;
     }

@@ -107,7 +107,7 @@ final class AuthInterceptor implements ServerInterceptor {
     }
     if (token.isEmpty()) {
       ClientIdentity caller = credentials.caller();
-      return caller.equals(ClientIdentity.Known.NOBODY) && maybeSendAway(call, headers)
+      return caller.equals(ClientIdentity.Known.NOBODY) && maybeDrain(call, headers)
           ? new ServerCall.Listener<>() {}
           : admitted(call, headers, next, credentials, caller);
     }
@@ -128,7 +128,7 @@ final class AuthInterceptor implements ServerInterceptor {
         || call.getMethodDescriptor().getFullMethodName().equals(LOGIN)) {
       return admitted(call, headers, next, credentials, caller(resolved));
     }
-    return maybeSendAway(call, headers)
+    return maybeDrain(call, headers)
         ? new ServerCall.Listener<>() {}
         : awaited(
             call, index, () -> admitted(call, headers, next, credentials, credentials.caller()));
@@ -155,7 +155,7 @@ final class AuthInterceptor implements ServerInterceptor {
 
   /// A degraded member may never apply the token, or the `auth disable` that made the client drop
   /// it.
-  private boolean maybeSendAway(ServerCall<?, ?> call, Metadata headers) {
+  private boolean maybeDrain(ServerCall<?, ?> call, Metadata headers) {
     return drainsClients.getAsBoolean()
         && call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.BIDI_STREAMING
         && StreamRejection.maybeReject(call, headers);
@@ -199,7 +199,7 @@ final class AuthInterceptor implements ServerInterceptor {
             new Identity(isRevoked ? role : name, accounts.revision(), true), role);
   }
 
-  /// Identifies the caller of an HTTP page that is not part of the gateway.
+  /// Identifies the caller of an HTTP endpoint that is not part of the gateway.
   ClientIdentity caller(HttpCall call) {
     String token = withoutScheme(call.header("authorization"));
     if (!token.isEmpty() && isAhead(token)) {

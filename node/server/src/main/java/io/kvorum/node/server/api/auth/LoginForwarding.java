@@ -10,8 +10,8 @@ import java.util.function.BooleanSupplier;
 /// it is drained, it could not otherwise come back to renew its leases.
 ///
 /// The password is checked against accounts that may be stale, so the leader confirms its hash. The
-/// member then judges its stale keys by its stale roles, as it does for a certificate. Root's
-/// methods are the exception, see [AuthInterceptor].
+/// member then authorizes reads of its stale keys by its stale roles, as it does for a certificate.
+/// Root's methods are the exception, see [AuthInterceptor].
 public record LoginForwarding(BooleanSupplier isOn, Leader leader) {
   /// The member that leads.
   public interface Leader {

@@ -15,15 +15,15 @@ public final class OpenPeerPortWarning implements StateObserver {
 
   @Override
   public void applied(Applied applied) {
-    look(applied.view());
+    check(applied.view());
   }
 
   @Override
   public void restored(ReadView view) {
-    look(view);
+    check(view);
   }
 
-  private void look(ReadView view) {
+  private void check(ReadView view) {
     boolean now = view.accounts().enabled();
     if (now && !enabled) {
       LOG.warn(

@@ -80,8 +80,8 @@ public final class Backups {
       hash.update(bytes, length);
       pace.await(length);
       for (int from = 0; from < length; from += MAX_MESSAGE_BYTES / 2) {
-        int piece = Math.min(MAX_MESSAGE_BYTES / 2, length - from);
-        waiting = waiting.concat(UnsafeByteOperations.unsafeWrap(bytes, from, piece));
+        int chunk = Math.min(MAX_MESSAGE_BYTES / 2, length - from);
+        waiting = waiting.concat(UnsafeByteOperations.unsafeWrap(bytes, from, chunk));
         if (waiting.size() >= BackupCall.MESSAGE_BYTES) {
           sendWaiting();
         }

@@ -310,7 +310,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             id -> renew(id, credentials, context),
             share,
             CurrentExecutor.orImmediate() instanceof EventLoop loop
-                ? turn -> loop.execute(() -> LoopRounds.ofResponses(loop).take(share, turn))
+                ? slice -> loop.execute(() -> LoopRounds.ofResponses(loop).take(share, slice))
                 : CurrentExecutor.orImmediate(),
             backlog,
             System::nanoTime);

@@ -41,16 +41,16 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
   private static CampaignResponse campaign(LocalKvClient store, CampaignRequest request)
       throws InterruptedException {
     long lease = SessionLeases.orGranted(store, request.getLease());
-    WaitQueue.Turn turn =
+    WaitQueue.Ownership ownership =
         new WaitQueue(store, request.getName())
             .acquire(lease, Optional.of(request.getValue()), ApiError.NOT_ELECTION_LEADER);
     var leader =
         LeaderKey.newBuilder()
             .setName(request.getName())
-            .setKey(turn.key())
-            .setRev(turn.createRevision())
+            .setKey(ownership.key())
+            .setRev(ownership.createRevision())
             .setLease(lease);
-    return CampaignResponse.newBuilder().setHeader(turn.entered()).setLeader(leader).build();
+    return CampaignResponse.newBuilder().setHeader(ownership.entered()).setLeader(leader).build();
   }
 
   @Override

@@ -28,10 +28,10 @@ final class LockService extends LockGrpc.LockImplBase {
   private static LockResponse lock(LocalKvClient store, LockRequest request)
       throws InterruptedException {
     long lease = SessionLeases.orGranted(store, request.getLease());
-    WaitQueue.Turn turn =
+    WaitQueue.Ownership ownership =
         new WaitQueue(store, request.getName())
             .acquire(lease, Optional.empty(), ApiError.LOCK_SESSION_EXPIRED);
-    return LockResponse.newBuilder().setHeader(turn.won()).setKey(turn.key()).build();
+    return LockResponse.newBuilder().setHeader(ownership.won()).setKey(ownership.key()).build();
   }
 
   @Override

@@ -53,7 +53,8 @@ final class WaitQueue {
   }
 
   /// The owner's key, with the headers of its write and of the read that found it the oldest.
-  record Turn(ByteString key, long createRevision, ResponseHeader entered, ResponseHeader won) {}
+  record Ownership(
+      ByteString key, long createRevision, ResponseHeader entered, ResponseHeader won) {}
 
   /// Writes the key, and returns when it is the oldest. A key that exists keeps its place. The new
   /// mod revision keeps earlier calls with the same lease from withdrawing it.
@@ -62,7 +63,8 @@ final class WaitQueue {
   ///
   /// @param value empty to keep the value that the key has
   /// @param lost the error if the key was deleted meanwhile
-  Turn acquire(long lease, Optional<ByteString> value, ApiError lost) throws InterruptedException {
+  Ownership acquire(long lease, Optional<ByteString> value, ApiError lost)
+      throws InterruptedException {
     ByteString key = key(lease);
     TxnResponse entered = store.txn(entering(lease, value, 0));
     while (!entered.getSucceeded()) {
@@ -75,9 +77,9 @@ final class WaitQueue {
     KeyValue own = entered.getResponses(1).getResponseRange().getKvs(0);
     boolean isAlone = entered.getResponses(2).getResponseRange().getCount() == 1;
     try {
-      ResponseHeader won = isAlone ? entered.getHeader() : awaitTurn(own, lost);
+      ResponseHeader won = isAlone ? entered.getHeader() : awaitOwnership(own, lost);
       requireCaller();
-      return new Turn(key, own.getCreateRevision(), entered.getHeader(), won);
+      return new Ownership(key, own.getCreateRevision(), entered.getHeader(), won);
     } catch (InterruptedException | RuntimeException ended) {
       store.txn(withdrawing(own));
       throw ended;
@@ -156,7 +158,7 @@ final class WaitQueue {
 
   /// Waits until all keys older than the given one are deleted. It watches only the direct
   /// predecessor, so a deletion wakes one waiter.
-  private ResponseHeader awaitTurn(KeyValue own, ApiError lost) throws InterruptedException {
+  private ResponseHeader awaitOwnership(KeyValue own, ApiError lost) throws InterruptedException {
     awaitOlder(own.getCreateRevision());
     RangeResponse now = store.keys(only(own.getKey()));
     if (now.getKvsCount() == 0 || now.getKvs(0).getCreateRevision() != own.getCreateRevision()) {

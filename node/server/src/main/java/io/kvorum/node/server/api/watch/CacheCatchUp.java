@@ -16,15 +16,15 @@ final class CacheCatchUp {
     this.source = source;
   }
 
-  /// Sends one page to the watchers that are near. Returns false if there are none.
+  /// Sends one page to the watchers whose events are cached. Returns false if there are none.
   boolean maybeSendPage() {
-    return watchers.near.offerTurn(this::sendPage);
+    return watchers.cached.offerTurn(this::sendPage);
   }
 
-  private boolean sendPage(WatchGroup group, WatcherList near) {
+  private boolean sendPage(WatchGroup group, WatcherList cached) {
     var chosen = new ArrayList<Watcher>();
     long from = Long.MAX_VALUE;
-    for (Watcher watcher : near.stream().limit(group.watchersPerPage()).toList()) {
+    for (Watcher watcher : cached.stream().limit(group.watchersPerPage()).toList()) {
       if (watchers.recent.reachesBackTo(watcher.next()) && watcher.hasRoom()) {
         watchers.move(watcher, Watcher.Place.READING);
         chosen.add(watcher);

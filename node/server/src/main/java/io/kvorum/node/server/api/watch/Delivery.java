@@ -13,22 +13,22 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/// Writes the responses for one [WatchGroup] on one event loop, in short turns. An event is shared
-/// until it is written, and then copied for each stream. Writing everything at once could exhaust
-/// the memory with one large value for many watchers.
+/// Writes the responses for one [WatchGroup] on one event loop, in short time slices. An event is
+/// shared until it is written, and then copied for each stream. Writing everything at once could
+/// exhaust the memory with one large value for many watchers.
 ///
-/// Each stream's responses stay in order. The first half of a turn belongs to streams with live
-/// events, so these do not wait until other streams have got their history.
+/// Each stream's responses stay in order. The first half of a time slice belongs to streams with
+/// live events, so these do not wait until other streams have got their history.
 final class Delivery {
 
-  /// All streams of the group share it, so it is more than one connection sends in its turn.
-  private static final long TURN_BYTES = 512 << 10;
+  /// All streams of the group share it, so it is more than one connection sends in its time slice.
+  private static final long SLICE_BYTES = 512 << 10;
 
   private final EventExecutor eventLoop;
 
   private final Consumer<WatchStream> ready;
 
-  /// Confined to the event loop. Invariant: if it is not empty, a turn is scheduled.
+  /// Confined to the event loop. Invariant: if it is not empty, a time slice is scheduled.
   private final Map<WatchStream, ArrayDeque<Batch>> waiting = new HashMap<>();
 
   /// The queues of `waiting` whose first batch has no history.
@@ -49,7 +49,7 @@ final class Delivery {
       boolean idle = waiting.isEmpty();
       batches.forEach(this::add);
       if (idle) {
-        askForTurn();
+        requestSlice();
       }
     });
   }
@@ -66,22 +66,22 @@ final class Delivery {
     (queue.getFirst().hasHistory() ? history : live).add(queue);
   }
 
-  /// Queues the turn in [LoopRounds]. `TURN_BYTES` bounds only one turn, and batches that arrive
-  /// one by one get a turn each.
-  private void askForTurn() {
+  /// Queues the time slice in [LoopRounds]. `SLICE_BYTES` bounds only one time slice, and batches
+  /// that arrive one by one get a time slice each.
+  private void requestSlice() {
     if (eventLoop instanceof EventLoop) {
-      LoopRounds.ofResponses(eventLoop).take(Share.of(this), this::takeTurn);
+      LoopRounds.ofResponses(eventLoop).take(Share.of(this), this::runSlice);
     } else {
-      takeTurn();
+      runSlice();
     }
   }
 
-  private void takeTurn() {
+  private void runSlice() {
     try {
-      long bytes = writeFrom(live, TURN_BYTES / 2);
+      long bytes = writeFrom(live, SLICE_BYTES / 2);
       // At least one batch of history is written, however large the live ones were.
-      bytes += writeFrom(history, Math.max(1, TURN_BYTES - bytes));
-      var _ = writeFrom(live, TURN_BYTES - bytes);
+      bytes += writeFrom(history, Math.max(1, SLICE_BYTES - bytes));
+      var _ = writeFrom(live, SLICE_BYTES - bytes);
     } finally {
       if (!waiting.isEmpty()) {
         goOnLater();
@@ -111,9 +111,9 @@ final class Delivery {
   private void goOnLater() {
     if (eventLoop instanceof EventLoop loop) {
       // A scheduled task runs after the loop's I/O. A plain task would run before it.
-      Timers.forClient(loop, 0, TimeUnit.MILLISECONDS, this::askForTurn);
+      Timers.forClient(loop, 0, TimeUnit.MILLISECONDS, this::requestSlice);
     } else {
-      eventLoop.execute(this::takeTurn);
+      eventLoop.execute(this::runSlice);
     }
   }
 }

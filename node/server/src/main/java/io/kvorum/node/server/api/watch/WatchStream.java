@@ -213,11 +213,11 @@ final class WatchStream {
   }
 
   /// Starts waiting for memory if events have not fitted. Returns whether it has.
-  boolean maybeAwaitMemory(Runnable onTurn) {
+  boolean maybeAwaitMemory(Runnable onGrant) {
     long bytes = wanted;
     wanted = 0;
     if (bytes > 0) {
-      memory.awaitWhole(bytes, onTurn, null);
+      memory.awaitWhole(bytes, onGrant, null);
     }
     return bytes > 0;
   }

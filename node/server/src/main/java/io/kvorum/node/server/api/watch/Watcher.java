@@ -47,7 +47,7 @@ final class Watcher {
   /// @param noDeletes leaves out deletes
   /// @param previous wants previous versions with the events
   /// @param progress wants periodic progress notifications while idle
-  /// @param fragment large responses may come in pieces
+  /// @param fragment large responses may come in fragments
   record Options(
       KeyRange range,
       boolean noPuts,
@@ -135,11 +135,11 @@ final class Watcher {
     /// From each batch as it is applied.
     SYNCED,
     /// From [RecentEvents].
-    NEAR,
+    CACHED,
     /// From the store, by the next read.
     BEHIND,
     /// From the store, in parts: its next revision is too large for one page.
-    WIDE,
+    OVERSIZED,
     /// From the page that is being read.
     READING,
     /// Nowhere for now, because its stream is full.

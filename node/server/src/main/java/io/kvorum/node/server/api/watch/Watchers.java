@@ -25,7 +25,7 @@ final class Watchers {
 
   final Set<WatchStream> streams = new LinkedHashSet<>();
   final WatcherIndex synced = new WatcherIndex(WatcherList::new);
-  final WatcherQueue near = new WatcherQueue();
+  final WatcherQueue cached = new WatcherQueue();
   final WatcherQueue behind = new WatcherQueue();
   final WatcherQueue wide = new WatcherQueue();
 
@@ -37,7 +37,7 @@ final class Watchers {
 
   final RecentEvents recent;
 
-  /// How many stalled and near watchers need `recent` from each revision on. Such a watcher does
+  /// How many stalled and cached watchers need `recent` from each revision on. Such a watcher does
   /// not advance.
   private final TreeMap<Long, Integer> needRecent = new TreeMap<>();
 
@@ -147,9 +147,9 @@ final class Watchers {
         stream.synced--;
         counters.slowWatchers.increment();
       }
-      case NEAR -> near.remove(watcher);
+      case CACHED -> cached.remove(watcher);
       case BEHIND -> behind.remove(watcher);
-      case WIDE -> wide.remove(watcher);
+      case OVERSIZED -> wide.remove(watcher);
       case STALLED -> stream.stalled.remove(watcher);
       case SUSPENDED -> stream.suspended.remove(watcher);
       case READING -> {}
@@ -163,18 +163,18 @@ final class Watchers {
         stream.latestStart = Math.max(stream.latestStart, watcher.next());
         counters.slowWatchers.decrement();
       }
-      case NEAR -> near.add(watcher);
+      case CACHED -> cached.add(watcher);
       case BEHIND -> behind.add(watcher);
-      case WIDE -> wide.add(watcher);
+      case OVERSIZED -> wide.add(watcher);
       case STALLED -> stream.stalled.add(watcher);
       case SUSPENDED -> stream.suspended.add(watcher);
       case ENDED -> counters.slowWatchers.decrement();
       case READING -> {}
     }
-    if (from == Place.STALLED || from == Place.NEAR) {
+    if (from == Place.STALLED || from == Place.CACHED) {
       needRecent.computeIfPresent(watcher.next(), (_, count) -> count == 1 ? null : count - 1);
     }
-    if (to == Place.STALLED || to == Place.NEAR) {
+    if (to == Place.STALLED || to == Place.CACHED) {
       needRecent.merge(watcher.next(), 1, Integer::sum);
     }
   }
@@ -193,9 +193,9 @@ final class Watchers {
   /// Queues the watcher for its next page, from memory or from the store.
   void queueRead(Watcher watcher) {
     if (watcher.wide() != null) {
-      move(watcher, Place.WIDE);
+      move(watcher, Place.OVERSIZED);
     } else {
-      move(watcher, recent.reachesBackTo(watcher.next()) ? Place.NEAR : Place.BEHIND);
+      move(watcher, recent.reachesBackTo(watcher.next()) ? Place.CACHED : Place.BEHIND);
     }
   }
 

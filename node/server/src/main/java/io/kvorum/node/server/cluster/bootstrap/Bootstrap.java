@@ -87,13 +87,13 @@ public final class Bootstrap {
 
   private static String find(DiscoveryConfig discovery, DiscoveredMember self) {
     return switch (discovery) {
-      case DiscoveryConfig.Http http -> found(TokenDiscovery.at(http), self);
-      case DiscoveryConfig.Registry registry -> found(TokenDiscovery.at(registry), self);
+      case DiscoveryConfig.Http http -> discoverWith(TokenDiscovery.at(http), self);
+      case DiscoveryConfig.Registry registry -> discoverWith(TokenDiscovery.at(registry), self);
       case DiscoveryConfig.Dns dns -> SrvDiscovery.ofThisMachine().find(dns, self);
     };
   }
 
-  private static String found(TokenDiscovery search, DiscoveredMember self) {
+  private static String discoverWith(TokenDiscovery search, DiscoveredMember self) {
     try (search) {
       return search.find(self);
     }
@@ -250,12 +250,12 @@ public final class Bootstrap {
           || found.known().stream().anyMatch(known -> known.view().clusterId() == clusterId)) {
         return;
       }
-      Answer.Known stranger = found.known().getFirst();
+      Answer.Known foreignPeer = found.known().getFirst();
       warnings
           .atWarn()
           .addKeyValue("error", "cluster ID mismatch")
-          .addKeyValue("remote-peer-url", stranger.from())
-          .addKeyValue("remote-peer-cluster-id", MemberIds.text(stranger.view().clusterId()))
+          .addKeyValue("remote-peer-url", foreignPeer.from())
+          .addKeyValue("remote-peer-cluster-id", MemberIds.text(foreignPeer.view().clusterId()))
           .addKeyValue("local-member-cluster-id", MemberIds.text(clusterId))
           .log(
               "a peer belongs to another cluster; waiting until a majority starts this one."
@@ -388,15 +388,15 @@ public final class Bootstrap {
     if (cluster.urls(config.name()).stream().map(Url::text).noneMatch(live::contains)) {
       return "add this member with 'member add' first";
     }
-    List<String> strangers =
+    List<String> unmatched =
         cluster.members().entrySet().stream()
             .filter(named -> named.getValue().stream().map(Url::text).noneMatch(live::contains))
             .map(Map.Entry::getKey)
             .toList();
-    return strangers.isEmpty()
+    return unmatched.isEmpty()
         ? "name every member that 'member list' shows"
         : "remove %s: the cluster has no member with these URLs"
-            .formatted(String.join(", ", strangers));
+            .formatted(String.join(", ", unmatched));
   }
 
   private String nameOf(InitialCluster cluster, NamedMember member) {

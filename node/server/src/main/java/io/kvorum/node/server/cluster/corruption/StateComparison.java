@@ -91,7 +91,7 @@ public final class StateComparison {
   }
 
   public void start() {
-    Timers.every(loop, POLL_MILLIS, TimeUnit.MILLISECONDS, this::look);
+    Timers.every(loop, POLL_MILLIS, TimeUnit.MILLISECONDS, this::poll);
   }
 
   /// Whether this member must compare before it serves clients.
@@ -133,7 +133,7 @@ public final class StateComparison {
         && wrong.contains(member);
   }
 
-  private void look() {
+  private void poll() {
     List<Alarm> alarms = views.alarms();
     withdrawOfRemoved(alarms);
     cleared &= hasCorruptAlarm(alarms);

@@ -131,7 +131,7 @@ public final class SrvDiscovery {
     var unknown = new TreeSet<String>();
     Set<String> own = places(self.peerUrls(), unknown);
     var pairs = new ArrayList<String>();
-    var strangers = new ArrayList<String>();
+    var unmatched = new ArrayList<String>();
     boolean found = false;
     int number = 0;
     for (Url url : urls) {
@@ -144,17 +144,17 @@ public final class SrvDiscovery {
         pairs.add(self.name() + "=" + url.text());
         found = true;
       } else {
-        strangers.add(url.text());
+        unmatched.add(url.text());
       }
     }
     LOG.info("discovery: DNS lists {}", pairs);
     if (found) {
       return new Outcome.Members(String.join(",", pairs));
     }
-    if (!strangers.isEmpty()) {
+    if (!unmatched.isEmpty()) {
       return new Outcome.Nothing(
           "bootstrap at "
-              + String.join(", ", strangers)
+              + String.join(", ", unmatched)
               + " from DNS has scheme mismatch with expected peer "
               + Url.join(self.peerUrls()),
           false);

@@ -196,7 +196,7 @@ final class V3Registry implements DiscoveryBackend {
     } catch (ExecutionException e) {
       Status status = Status.fromThrowable(e.getCause());
       requireRetryable(status);
-      turn();
+      nextEndpoint();
       throw new IOException("the watch ended: " + status, e);
     } finally {
       watch.onError(Status.CANCELLED.asRuntimeException());
@@ -252,13 +252,13 @@ final class V3Registry implements DiscoveryBackend {
       } catch (StatusRuntimeException failed) {
         failures.add(place.endpoints().get(current) + ": " + failed.getStatus());
         requireRetryable(failed.getStatus());
-        turn();
+        nextEndpoint();
       }
     }
     throw new IOException(String.join("; ", failures));
   }
 
-  private void turn() {
+  private void nextEndpoint() {
     current = (current + 1) % channels.size();
   }
 

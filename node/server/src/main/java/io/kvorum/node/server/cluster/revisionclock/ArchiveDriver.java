@@ -104,7 +104,7 @@ public final class ArchiveDriver {
             }));
   }
 
-  /// A command that fails is due again at a later look.
+  /// A command that fails is due again at a later poll.
   private void propose(ArchiveCommand command) {
     underWay = true;
     proposer.propose(

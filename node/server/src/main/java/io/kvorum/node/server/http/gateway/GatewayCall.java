@@ -155,7 +155,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
   // ---- From the client
 
   @Override
-  public void piece(byte[] bytes) {
+  public void chunk(byte[] bytes) {
     upload.arrived(bytes.length);
     frames.add(bytes);
     if (listener == null) {
@@ -395,7 +395,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     onLoop(() -> send(text));
   }
 
-  /// The pieces of a range consist of whole fields, so each can be converted alone.
+  /// The chunks of a range consist of whole fields, so each can be converted alone.
   private final class RangeChunks implements ResponseChunks {
     private final MessageWriter writer = new MessageWriter(reply.memory().allocator());
     private int remainingBytes;
@@ -407,11 +407,11 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     }
 
     @Override
-    public void write(ByteBuf piece, Runnable written) {
-      remainingBytes -= piece.readableBytes();
+    public void write(ByteBuf chunk, Runnable written) {
+      remainingBytes -= chunk.readableBytes();
       boolean isLast = remainingBytes == 0;
-      ByteBuf text = writer.next(EncodedRange.parse(piece.nioBuffer()), isLast);
-      piece.release();
+      ByteBuf text = writer.next(EncodedRange.parse(chunk.nioBuffer()), isLast);
+      chunk.release();
       onLoop(() -> {
         if (closed) {
           text.release();

@@ -10,7 +10,7 @@ final class JsonFrames {
   private static final int FIRST_BYTES = 512;
 
   private final int maxBytes;
-  private byte[] piece = {};
+  private byte[] chunk = {};
   private int at;
 
   private byte[] value = {};
@@ -26,14 +26,14 @@ final class JsonFrames {
 
   /// Adds a chunk. The previous one must be fully consumed.
   void add(byte[] bytes) {
-    piece = bytes;
+    chunk = bytes;
     at = 0;
   }
 
   /// Returns the next complete value, or null if there is none yet.
   byte @Nullable [] poll() throws TooLongException {
-    while (at < piece.length) {
-      byte character = piece[at];
+    while (at < chunk.length) {
+      byte character = chunk[at];
       if (length == 0 && isBlank(character)) {
         at++;
         continue;

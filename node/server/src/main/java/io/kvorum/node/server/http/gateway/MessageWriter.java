@@ -23,12 +23,12 @@ import org.jspecify.annotations.Nullable;
 final class MessageWriter {
 
   /// A long text is written to buffers of this size, so that it is never copied to grow.
-  private static final int PIECE_BYTES = 256 << 10;
+  private static final int CHUNK_BYTES = 256 << 10;
 
   private static final int SPARE_BYTES = 1 << 10;
 
   private final ByteBufAllocator allocator;
-  private final List<ByteBuf> pieces = new ArrayList<>(1);
+  private final List<ByteBuf> chunks = new ArrayList<>(1);
   private ByteBuf out = Unpooled.EMPTY_BUFFER;
 
   private final Fields top = new Fields();
@@ -60,9 +60,9 @@ final class MessageWriter {
     if (end != null) {
       top.end(end);
     }
-    pieces.add(out);
-    ByteBuf text = Unpooled.wrappedBuffer(Integer.MAX_VALUE, pieces.toArray(ByteBuf[]::new));
-    pieces.clear();
+    chunks.add(out);
+    ByteBuf text = Unpooled.wrappedBuffer(Integer.MAX_VALUE, chunks.toArray(ByteBuf[]::new));
+    chunks.clear();
     return text;
   }
 
@@ -140,14 +140,14 @@ final class MessageWriter {
     out.writeCharSequence(text, StandardCharsets.US_ASCII);
   }
 
-  /// Every key-value comes by here, and what follows it fits in the spare bytes of a piece.
+  /// Every key-value comes by here, and what follows it fits in the spare bytes of a chunk.
   private void write(ByteBuffer bytes) {
     while (bytes.hasRemaining()) {
-      if (out.writerIndex() >= PIECE_BYTES - SPARE_BYTES) {
-        pieces.add(out);
-        out = allocator.ioBuffer(PIECE_BYTES);
+      if (out.writerIndex() >= CHUNK_BYTES - SPARE_BYTES) {
+        chunks.add(out);
+        out = allocator.ioBuffer(CHUNK_BYTES);
       }
-      int some = Math.min(bytes.remaining(), PIECE_BYTES - SPARE_BYTES - out.writerIndex());
+      int some = Math.min(bytes.remaining(), CHUNK_BYTES - SPARE_BYTES - out.writerIndex());
       out.writeBytes(bytes.array(), bytes.arrayOffset() + bytes.position(), some);
       bytes.position(bytes.position() + some);
     }

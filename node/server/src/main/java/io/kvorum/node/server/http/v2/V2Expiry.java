@@ -33,10 +33,10 @@ final class V2Expiry {
   }
 
   void start(EventExecutor loop) {
-    Timers.every(loop, POLL_MILLIS, TimeUnit.MILLISECONDS, this::look);
+    Timers.every(loop, POLL_MILLIS, TimeUnit.MILLISECONDS, this::poll);
   }
 
-  private void look() {
+  private void poll() {
     if (proposed || !raft.isLeader()) {
       return;
     }

@@ -8,9 +8,9 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Carries a watch's events to its event loop, in order and one for each turn. A watch waits for
-/// only one turn at a time, so its backlog holds up no other response. If the backlog grows too
-/// large, the watch is lost.
+/// Carries a watch's events to its event loop, in order and one for each time slice. A watch waits
+/// for only one time slice at a time, so its backlog holds up no other response. If the backlog
+/// grows too large, the watch is lost.
 final class V2Inbox implements V2Watches.Client {
 
   /// Watches of the same keys share their events, and so this memory.
@@ -19,20 +19,20 @@ final class V2Inbox implements V2Watches.Client {
   /// The memory of a node, without its path and value.
   private static final long NODE_BYTES = 128;
 
-  private final Executor turns;
+  private final Executor slices;
   private final Consumer<V2Event> onEvent;
   private final Runnable onLost;
 
-  /// Invariant: until the watch is lost, a turn is pending exactly if this is not empty.
+  /// Invariant: until the watch is lost, a time slice is pending exactly if this is not empty.
   private final Queue<V2Event> events = new ArrayDeque<>(1);
 
   private long bytes;
   private boolean isLost;
 
-  /// @param turns runs the two callbacks, later
+  /// @param slices runs the two callbacks, later
   /// @param onLost runs once, after the last event
-  V2Inbox(Executor turns, Consumer<V2Event> onEvent, Runnable onLost) {
-    this.turns = turns;
+  V2Inbox(Executor slices, Consumer<V2Event> onEvent, Runnable onLost) {
+    this.slices = slices;
     this.onEvent = onEvent;
     this.onLost = onLost;
   }
@@ -42,7 +42,7 @@ final class V2Inbox implements V2Watches.Client {
     if (bytes > MAX_BYTES) {
       lost();
     } else if (!isLost) {
-      askForTurnIfIdle();
+      requestSliceIfIdle();
       events.add(event);
       bytes += bytes(event);
     }
@@ -52,17 +52,17 @@ final class V2Inbox implements V2Watches.Client {
   public synchronized void lost() {
     if (!isLost) {
       isLost = true;
-      askForTurnIfIdle();
+      requestSliceIfIdle();
     }
   }
 
-  private void askForTurnIfIdle() {
+  private void requestSliceIfIdle() {
     if (events.isEmpty()) {
-      turns.execute(this::takeTurn);
+      slices.execute(this::runSlice);
     }
   }
 
-  private void takeTurn() {
+  private void runSlice() {
     V2Event event = next();
     if (event == null) {
       onLost.run();
@@ -76,7 +76,7 @@ final class V2Inbox implements V2Watches.Client {
     if (event != null) {
       bytes -= bytes(event);
       if (isLost || !events.isEmpty()) {
-        turns.execute(this::takeTurn);
+        slices.execute(this::runSlice);
       }
     }
     return event;

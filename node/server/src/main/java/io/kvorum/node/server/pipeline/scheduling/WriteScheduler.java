@@ -61,7 +61,7 @@ public final class WriteScheduler<T> {
   private record Key(Object owner, WriteCost.Kind kind) {}
 
   private static final class Flow<T> {
-    final FairQueue<Ticket<T>> turns = new FairQueue<>(ticket -> ticket.cost.workBytes());
+    final FairQueue<Ticket<T>> queue = new FairQueue<>(ticket -> ticket.cost.workBytes());
     final Set<Ticket<T>> waiting = new LinkedHashSet<>();
     final WritePacer.Bucket bucket = new WritePacer.Bucket();
     long waitingBytes;
@@ -106,7 +106,7 @@ public final class WriteScheduler<T> {
   /// What becomes of a new write.
   public enum Offer {
     STARTS,
-    WAITS_FOR_TURN,
+    WAITS_IN_QUEUE,
     WAITS_FOR_SPACE,
     REJECTED
   }
@@ -126,7 +126,7 @@ public final class WriteScheduler<T> {
       return Offer.REJECTED;
     }
     enqueue(flow, ticket);
-    return pacer.allows(flow.bucket, ticket.cost) ? Offer.WAITS_FOR_TURN : Offer.WAITS_FOR_SPACE;
+    return pacer.allows(flow.bucket, ticket.cost) ? Offer.WAITS_IN_QUEUE : Offer.WAITS_FOR_SPACE;
   }
 
   /// Ends a write that has started, and returns those that start now.
@@ -153,7 +153,7 @@ public final class WriteScheduler<T> {
     var removed = new ArrayList<T>();
     for (Flow<T> flow : flows.values()) {
       for (Ticket<T> ticket : flow.waiting.stream().filter(matches).toList()) {
-        flow.turns.cancel(ticket.share, ticket);
+        flow.queue.cancel(ticket.share, ticket);
         flow.keptUntilTick = flow.bucket.hasSavings() ? tick + SHARED_TICKS : 0;
         removed.add(dequeued(flow, ticket));
       }
@@ -186,7 +186,7 @@ public final class WriteScheduler<T> {
                 && flow.bucket.isEmpty()
                 && tick >= flow.keptUntilTick);
     for (Flow<T> flow : flows.values()) {
-      Ticket<T> next = flow.turns.peek();
+      Ticket<T> next = flow.queue.peek();
       flow.bucket.wantedBytes = next == null ? 0 : next.cost.storedBytes();
       flow.isPaused = false;
       if (flow.windowBytes > 0 && ++flow.silentTicks >= SILENT_TICKS) {
@@ -219,13 +219,13 @@ public final class WriteScheduler<T> {
     boolean isLightClient =
         flow.waitingBytes < LIGHT_CLIENT_BYTES
             || (ticket.cost.kind() == WriteCost.Kind.ACCOUNTS
-                && flow.turns.sizeOfOwner(ticket.share) < MAX_ADDITIONS);
+                && flow.queue.sizeOfOwner(ticket.share) < MAX_ADDITIONS);
     return !isLightClient
         && waitingBytes - maxWaitingBytes >= (maxWaitingBytes - flow.waitingBytes) / 8;
   }
 
   private void enqueue(Flow<T> flow, Ticket<T> ticket) {
-    flow.turns.add(ticket.share, ticket);
+    flow.queue.add(ticket.share, ticket);
     flow.waiting.add(ticket);
     flow.waitingBytes += ticket.cost.memoryBytes();
     waitingBytes += ticket.cost.memoryBytes();
@@ -239,10 +239,10 @@ public final class WriteScheduler<T> {
   }
 
   private void startWaiting(Flow<T> flow, List<T> started) {
-    for (Ticket<T> next = flow.turns.peek();
+    for (Ticket<T> next = flow.queue.peek();
         next != null && maybeStart(flow, next);
-        next = flow.turns.peek()) {
-      started.add(dequeued(flow, flow.turns.remove()));
+        next = flow.queue.peek()) {
+      started.add(dequeued(flow, flow.queue.remove()));
     }
   }
 

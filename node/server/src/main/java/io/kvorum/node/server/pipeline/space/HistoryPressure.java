@@ -31,8 +31,8 @@ final class HistoryPressure {
   /// Writes never stop: in one window they get at least this share of the store's capacity.
   private static final double MIN_BUDGET_SHARE = 0.125;
 
-  /// Disk space rises and falls with each merge. It is averaged over this share of the window, and
-  /// the rate looks at least as far ahead.
+  /// Disk space rises and falls with each RocksDB compaction. It is averaged over this share of the
+  /// window, and the rate looks at least as far ahead.
   private static final double SMOOTHING_SHARE = 0.125;
 
   /// History leaves this many margins of the disk free.
@@ -41,7 +41,7 @@ final class HistoryPressure {
   /// The state stays within this share of the disk, so that a snapshot fits beside it.
   private static final double STATE_SHARE = 0.4;
 
-  /// History takes more disk space than its size until its files are merged.
+  /// History takes more disk space than its size until RocksDB compacts its files.
   private static final double DISK_BYTES_PER_BYTE = 1.5;
 
   private final long windowNanos;
@@ -57,7 +57,7 @@ final class HistoryPressure {
   /// The store had reached this revision by this time, with this much history ever written.
   record Sample(long nanos, long revision, long obsoleteBytes) {}
 
-  /// The store's figures.
+  /// The store's statistics.
   ///
   /// @param historyBytes the history that is not removed yet
   /// @param obsoleteBytes all history that was ever written

@@ -105,7 +105,7 @@ public final class MemberDisk {
       actual = DiskSpace.of(state);
     }
     long reserveBytes = reserve.bytes();
-    store.limitMerges(
+    store.limitCompactions(
         actual.freeBytes()
             + reserveBytes
             - Math.min(actual.flushBytes(), (actual.freeBytes() + reserveBytes) / 4));
@@ -131,7 +131,7 @@ public final class MemberDisk {
   boolean hasRoomForDeletions(Command command) {
     Measurement now = latest;
     long room = now.actual().freeBytes() + now.reserveBytes();
-    // Merges need room too, or the deleted values would stay on the disk.
+    // RocksDB compactions need room too, or the deleted values would stay on the disk.
     long limit = Math.max(room / 4, room - now.actual().marginBytes() + now.actual().flushBytes());
     return now.deletion().ofAllKeys() <= limit
         || now.deletion().ofRange(deletedBytes(command)) <= limit;

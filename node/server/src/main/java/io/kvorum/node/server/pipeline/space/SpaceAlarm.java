@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 /// Decides whether a member's own NOSPACE should be raised. It ends only with clearly more room
 /// than it began with, so that it does not come and go. Any thread may call it.
 final class SpaceAlarm {
-  /// Writes wait for this long before a disk counts as full. Trimming the log or a merge often
-  /// makes room sooner.
+  /// Writes wait for this long before a disk counts as full. Trimming the log or a RocksDB
+  /// compaction often makes room sooner.
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /// The alarm ends when its cause has been gone for this long.

@@ -37,7 +37,8 @@ public final class SpaceGuard implements WriteAdmission.Space {
   private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
   private static final long DEFAULT_QUOTA_BYTES = 2L << 30;
 
-  /// A write reaches the disk several times: in the log, as a value, as history and in merges.
+  /// A write reaches the disk several times: in the log, as a value, as history and in RocksDB
+  /// compactions.
   private static final int WRITE_AMPLIFICATION = 4;
 
   /// A fetched snapshot is on the disk beside the old state for about this long.
@@ -235,7 +236,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
     boolean isRaised = view.alarms().contains(own);
     boolean isWanted = alarm.step(nowNanos, isRaised, usedBytes(view), disk);
     if (isRaised && !isWanted) {
-      changeAlarm(Alarm.Action.DEACTIVATE, "there is room again");
+      changeAlarm(Alarm.Action.DEACTIVATE, "space is available again");
     } else if (isWanted && !isRaised && !raft.isLearner()) {
       changeAlarm(
           Alarm.Action.ACTIVATE,
@@ -284,7 +285,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
     return relief;
   }
 
-  /// A proposal that fails is made again by a later look.
+  /// A proposal that fails is made again by a later poll.
   private void proposeOneAtATime(AtomicBoolean underWay, Command command, Runnable onSuccess) {
     if (underWay.compareAndSet(false, true)) {
       proposer.propose(

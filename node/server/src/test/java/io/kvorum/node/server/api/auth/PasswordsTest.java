@@ -13,14 +13,14 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Who waits for whom while strangers sign in.
+/// Who waits for whom while unknown users log in.
 @Timeout(600)
 final class PasswordsTest {
 
   private final Semaphore turns = new Semaphore(0);
   private final BlockingQueue<String> done = new LinkedBlockingQueue<>();
 
-  /// Strangers, until no more of them may wait.
+  /// Unknown users, until no more of them may wait.
   private void crowd(Passwords passwords, AtomicBoolean there) {
     while (passwords.offerComparison(new Share("address", 1, "", ""), there::get, this::compare)) {}
   }
@@ -40,7 +40,7 @@ final class PasswordsTest {
   /// Those who have gone came by the connection that root uses; those who stay, by another.
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void strangers_keepNobodyWaiting(boolean stay) throws Exception {
+  void unknownUsers_keepNobodyWaiting(boolean stay) throws Exception {
     var there = new AtomicBoolean(true);
     try (var passwords = new Passwords(4)) {
       crowd(passwords, there);
@@ -56,7 +56,7 @@ final class PasswordsTest {
   }
 
   @Test
-  void whoIsKnown_doesNotWaitBehindStrangers() throws Exception {
+  void whoIsKnown_doesNotWaitBehindUnknownUsers() throws Exception {
     try (var passwords = new Passwords(4)) {
       crowd(passwords, new AtomicBoolean(true));
       assertThat(passwords.offerHashing(Share.of("root"), () -> true, () -> done.add("root")))

@@ -98,7 +98,7 @@ final class KeepAlivesTest {
   void allStreamsTogether_areBounded_andGiveTheirShareBack() {
     List<Client> clients =
         Stream.generate(() -> new Client(new long[KeepAlives.MAX_PENDING])).limit(10).toList();
-    var modest = new Client(1);
+    var light = new Client(1);
     runLoop();
     assertThat(backlog.renewals).hasValueLessThanOrEqualTo(KeepAlives.MAX_PENDING_OF_ALL + 11);
 
@@ -106,7 +106,7 @@ final class KeepAlivesTest {
     while (!leader.replies.isEmpty()) {
       roundTrip();
     }
-    assertThat(modest.answered).containsExactly(1L);
+    assertThat(light.answered).containsExactly(1L);
     assertThat(backlog.renewals).hasValue(0);
     assertThat(backlog.streams).hasValue(0);
   }

@@ -29,7 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Starts of members, one after the other in one data directory.
 ///
-/// - `start <flags>` decides, and prints identity and founding, or the exit code and its line.
+/// - `start <flags>` decides, and prints identity and bootstrap mode, or the exit code and its
+///   line.
 /// - `peers silent` and `peers known <cluster>` (with `member <id> <urls> [name] [learner]` and
 ///   `removed <id>` as input) are what running members answer from now on.
 /// - `also` takes the same, or `bootstrapMode <cluster>`, for the peer at port 22380 alone.
@@ -185,7 +186,7 @@ final class BootstrapGoldenTest {
       if (args.getFirst().equals("silent")) {
         return new Answer.Silent(List.of("http://127.0.0.1:1 connection refused"), true, false);
       }
-      if (args.getFirst().equals("founding")) {
+      if (args.getFirst().equals("bootstrapping")) {
         return new Answer.Bootstrapping(Long.parseUnsignedLong(args.getLast(), 16));
       }
       var members = new ArrayList<NamedMember>();

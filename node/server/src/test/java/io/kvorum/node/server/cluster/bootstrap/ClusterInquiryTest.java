@@ -104,7 +104,7 @@ final class ClusterInquiryTest {
   }
 
   @Test
-  void founder_givesCallsFourSeconds_afterAnyFailures() {
+  void initialMember_givesCallsFourSeconds_afterAnyFailures() {
     for (Answer failure : List.of(SILENT, new Answer.Silent(List.of("no host"), false, false))) {
       var deadlines = new CopyOnWriteArrayList<Long>();
       inquire(
@@ -132,7 +132,7 @@ final class ClusterInquiryTest {
 
   /// It lost its data together with another one, and a third knows them both.
   @Test
-  void memberThatKnowsTheCluster_isHeard_thoughAMajorityFoundsIt() throws Exception {
+  void memberThatKnowsTheCluster_isHeard_thoughAMajorityBootstrapsIt() throws Exception {
     var othersHaveSpoken = new CountDownLatch(1);
     var peers =
         new Bootstrap.Peers() {
@@ -206,7 +206,7 @@ final class ClusterInquiryTest {
 
   /// As in a mesh: something accepts connections for members that are still to start.
   @Test
-  void foundersBehindSidecars_needNoPatience() throws Exception {
+  void initialMembersBehindSidecars_needNoLongWait() throws Exception {
     try (var a = new InitialMember();
         var b = new InitialMember();
         var c = new InitialMember();
@@ -227,7 +227,7 @@ final class ClusterInquiryTest {
 
   /// A machine that is off, or behind a firewall.
   @Test
-  void foundersBesideAHostThatDropsPackets_needNoPatience() throws Exception {
+  void initialMembersBesideAHostThatDropsPackets_needNoLongWait() throws Exception {
     try (var a = new InitialMember();
         var b = new InitialMember();
         var hole = new BlackHole()) {

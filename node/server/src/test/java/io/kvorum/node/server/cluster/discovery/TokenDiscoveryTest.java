@@ -19,7 +19,7 @@ final class TokenDiscoveryTest {
       new DiscoveredMember("1", "a", Url.parseList("http://10.0.0.1:2380"));
 
   @Test
-  void aServiceThatIsNotThere_isGivenUp_whenThePatienceEnds() {
+  void aServiceThatIsNotThere_isGivenUp_whenTheTimeoutEnds() {
     URI nobody = URI.create("http://" + Loopback.next(2379) + ":2379/v2/keys/token");
     var place = new DiscoveryConfig.Http(nobody, Optional.empty());
     var discovery = new TokenDiscovery(new V2Registry(place), nobody.toString(), Duration.ZERO);

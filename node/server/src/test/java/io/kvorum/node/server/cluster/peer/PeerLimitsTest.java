@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What a stranger may make a member keep in memory by its peer port.
+/// What an unknown peer may make a member keep in memory by its peer port.
 final class PeerLimitsTest {
 
   private static final int TOO_LARGE_BYTES = 2 << 20;

@@ -34,7 +34,7 @@ final class UnknownPeersTest {
   @TempDir Path directory;
 
   @Test
-  void strangers_areRejectedAsByEtcd_andNotDialled() throws Exception {
+  void unknownPeers_areRejectedAsByEtcd_andNotDialled() throws Exception {
     var dialled = new AtomicInteger();
     String address = Loopback.next(PORT);
     try (var cluster = LocalCluster.started(directory, 1);

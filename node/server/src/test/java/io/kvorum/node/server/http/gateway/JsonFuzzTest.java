@@ -42,8 +42,8 @@ final class JsonFuzzTest extends FuzzTarget {
 
   private static void read(byte[] body, Message type) throws Exception {
     var frames = new JsonFrames(MAX_VALUE_BYTES);
-    for (byte[] piece : split(body)) {
-      frames.add(piece);
+    for (byte[] chunk : split(body)) {
+      frames.add(chunk);
       for (byte[] value = frames.poll(); value != null; value = frames.poll()) {
         Message message = MessageReader.read(value, type);
         assertThat(MessageReader.read(written(message), type)).isEqualTo(message);

@@ -87,7 +87,7 @@ final class JsonTest {
   }
 
   @Test
-  void values_areCutOutOfAnyPieces() {
+  void values_areCutOutOfAnyChunks() {
     Seeds.forEach(
         500,
         random -> {

@@ -16,21 +16,21 @@ final class V2InboxTest {
   private static final long LOST = -1;
   private static final String MEGABYTE = "v".repeat(1 << 20);
 
-  private final ArrayDeque<Runnable> turns = new ArrayDeque<>();
+  private final ArrayDeque<Runnable> slices = new ArrayDeque<>();
   private final List<Long> got = new ArrayList<>();
   private final V2Inbox inbox =
-      new V2Inbox(turns::add, event -> got.add(event.index()), () -> got.add(LOST));
+      new V2Inbox(slices::add, event -> got.add(event.index()), () -> got.add(LOST));
 
   private static V2Event set(long index, String value) {
     var node = new V2Node("/k", value, false, 0, 0, List.of(), index, index);
     return new V2Event(V2Event.Action.SET, node, null, false);
   }
 
-  private void runTurns(int most) {
-    for (int i = 0; i < most && !turns.isEmpty(); i++) {
-      assertThat(turns).hasSize(1);
+  private void runSlices(int most) {
+    for (int i = 0; i < most && !slices.isEmpty(); i++) {
+      assertThat(slices).hasSize(1);
       int before = got.size();
-      turns.remove().run();
+      slices.remove().run();
       assertThat(got).hasSize(before + 1);
     }
   }
@@ -40,15 +40,15 @@ final class V2InboxTest {
   }
 
   @Test
-  void events_comeInOrder_oneForEachTurn_andBeforeTheLoss() {
+  void events_comeInOrder_oneForEachSlice_andBeforeTheLoss() {
     var random = new SplittableRandom(1);
     int count = 1_000;
     for (int i = 0; i < count; i++) {
       inbox.seen(set(i, i % 10 == 0 ? MEGABYTE : "v"));
-      runTurns(random.nextInt(3));
+      runSlices(random.nextInt(3));
     }
     inbox.lost();
-    runTurns(Integer.MAX_VALUE);
+    runSlices(Integer.MAX_VALUE);
     assertThat(got).isEqualTo(eventsThenLost(count));
   }
 
@@ -57,9 +57,9 @@ final class V2InboxTest {
     for (int i = 0; i < 100; i++) {
       inbox.seen(set(i, MEGABYTE));
     }
-    runTurns(5);
+    runSlices(5);
     inbox.seen(set(100, "after the gap"));
-    runTurns(Integer.MAX_VALUE);
+    runSlices(Integer.MAX_VALUE);
     assertThat(got).isEqualTo(eventsThenLost(V2Inbox.MAX_BYTES / MEGABYTE.length()));
   }
 }

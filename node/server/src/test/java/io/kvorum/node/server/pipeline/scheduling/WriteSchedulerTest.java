@@ -287,7 +287,7 @@ final class WriteSchedulerTest {
   void floodOfAdditions_doesNotRejectThoseOfOthers() {
     var addition = new WriteCost(Kind.ACCOUNTS, 8_000, 0, 0, 0);
     flood(addition);
-    offer("operator", addition, Offer.WAITS_FOR_TURN);
+    offer("operator", addition, Offer.WAITS_IN_QUEUE);
   }
 
   private void flood(WriteCost cost) {
@@ -324,8 +324,8 @@ final class WriteSchedulerTest {
     scheduler.sawWriter("b");
     scheduler.sawWriter("a");
     var lost = offer("lost", LARGE, Offer.STARTS);
-    offer("second", LARGE, Offer.WAITS_FOR_TURN);
-    offer("third", LARGE, Offer.WAITS_FOR_TURN);
+    offer("second", LARGE, Offer.WAITS_IN_QUEUE);
+    offer("third", LARGE, Offer.WAITS_IN_QUEUE);
     assertThat(ticks(WriteScheduler.SILENT_TICKS, Allowance.UNLIMITED)).containsExactly("second");
     assertThat(scheduler.finish(lost, 0, 0, 0)).isEmpty();
     assertThat(scheduler.tick(Allowance.UNLIMITED, 0, false)).containsExactly("third");
