@@ -250,7 +250,7 @@ final class GrpcProxyFlags {
                   LOGGING,
                   SWITCH,
                   "false",
-                  "gRPC's messages are logged at debug level"),
+                  "only gRPC's warnings and errors are logged"),
               rejected(
                   "experimental-leasing-prefix",
                   MEMBER,

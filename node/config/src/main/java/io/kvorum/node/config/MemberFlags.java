@@ -200,7 +200,7 @@ final class MemberFlags {
               MEMBER,
               whole(0, UINT32_MAX),
               "5",
-              "log segments are recycled as soon as the flushed state covers them"),
+              "the log is trimmed automatically; see --snapshot-catchup-entries"),
           noEffect(
               "memory-mlock",
               MEMBER,

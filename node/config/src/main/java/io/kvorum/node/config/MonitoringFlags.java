@@ -106,7 +106,7 @@ final class MonitoringFlags {
               LOGGING,
               TEXT,
               "",
-              "--log-level sets the level for all packages"),
+              "use --log-level; libraries log only warnings and errors"),
           WARNING_APPLY_DURATION,
           noEffect(
               "warning-unary-request-duration",
