@@ -78,6 +78,11 @@ public final class MemoryStore implements KvStore {
   }
 
   @Override
+  public Loader newLoader() {
+    return new Changes();
+  }
+
+  @Override
   public synchronized void write(Batch batch) {
     Invariant.check(!closed, "a closed store is not written to");
     contents.add(((Changes) batch).applyTo(contents.getLast()));
@@ -137,7 +142,7 @@ public final class MemoryStore implements KvStore {
     return contents.getLast();
   }
 
-  private static final class Changes implements Batch {
+  private final class Changes implements Loader {
 
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
     private record Change(Space space, byte[] key, byte @Nullable [] value) {}
@@ -160,6 +165,18 @@ public final class MemoryStore implements KvStore {
     @Override
     public int sizeBytes() {
       return size;
+    }
+
+    @Override
+    public byte @Nullable [] getLive(byte[] key) {
+      finish();
+      return latest().get(Space.LIVE, key);
+    }
+
+    @Override
+    public void finish() {
+      write(this);
+      changes.clear();
     }
 
     Content applyTo(Content before) {

@@ -212,6 +212,12 @@ public final class RocksStore implements KvStore {
   }
 
   @Override
+  public Loader newLoader() {
+    // It holds two runs.
+    return new SortedLoader(this, Math.toIntExact(options.db.dbWriteBufferSize() / 2));
+  }
+
+  @Override
   public void write(Batch batch) {
     users.enter();
     try {
@@ -575,6 +581,11 @@ public final class RocksStore implements KvStore {
   @SuppressWarnings("EnumOrdinal") // The families were opened in the order of the spaces.
   ColumnFamilyHandle family(Space space) {
     return families.get(space.ordinal() + 1);
+  }
+
+  @SuppressWarnings("EnumOrdinal") // As above.
+  Options options(Space space) {
+    return new Options(options.db, options.families.get(space.ordinal() + 1).getOptions());
   }
 
   StoreFailure failed(String operation, RocksDBException cause) {

@@ -4,11 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.WouldWaitException;
 import io.kvorum.testkit.Await;
+import io.kvorum.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -77,6 +79,52 @@ final class RocksStoreTest {
     put(store, "b", "x".repeat(200_000));
     assertThat(store.latest().get(Space.LIVE, bytes("a"))).isEqualTo(bytes("newer"));
     store.close();
+  }
+
+  /// The changes fill many runs, and meet their keys again in the same run, the next and later
+  /// ones.
+  @Test
+  void loader_leavesWhatWritesWould() {
+    Seeds.forEach(
+        3,
+        random -> {
+          RocksStore store =
+              RocksStore.open(
+                  directory.resolve("db" + random.nextLong()), RocksFixture.SMALL, _ -> {});
+          KvStore.Loader loader = store.newLoader();
+          var model = new MemoryStore();
+          for (int i = 0; i < 20_000; i++) {
+            Space space = List.of(Space.LIVE, Space.HISTORY, Space.LEASE).get(random.nextInt(3));
+            byte[] key = bytes("é" + random.nextInt(random.nextBoolean() ? 30 : 3_000));
+            assertThat(loader.getLive(key)).isEqualTo(model.latest().get(Space.LIVE, key));
+            byte[] value = new byte[i % 5_000 == 0 ? 2 << 20 : random.nextInt(400)];
+            random.nextBytes(value);
+            boolean deletes = random.nextInt(4) == 0;
+            KvStore.Batch batch = model.newBatch();
+            for (KvStore.Batch target : List.of(loader, batch)) {
+              if (deletes) {
+                target.delete(space, key);
+              } else {
+                target.put(space, key, value);
+              }
+            }
+            model.write(batch);
+          }
+          loader.finish();
+
+          for (Space space : Space.values()) {
+            try (KvStore.Cursor expected = model.latest().passing(space);
+                KvStore.Cursor found = store.latest().passing(space)) {
+              while (expected.next()) {
+                assertThat(found.next()).isTrue();
+                assertThat(found.key()).isEqualTo(expected.key());
+                assertThat(store.getPersisted(space, found.key())).isEqualTo(expected.value());
+              }
+              assertThat(found.next()).isFalse();
+            }
+          }
+          store.close();
+        });
   }
 
   @Test

@@ -11,6 +11,7 @@ import io.kvorum.node.core.kv.read.PresentKeys;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.CompactionProgress;
 import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -22,13 +23,11 @@ import java.util.List;
 /// An import is not atomic. If it is interrupted, the store must be discarded.
 public final class HistoryImport {
 
-  /// A larger batch takes a native call for each row.
-  private static final int BATCH_BYTES = 128 << 10;
-
   /// An import produces no events or responses.
-  private static final ApplyBounds BOUNDS = new ApplyBounds(BATCH_BYTES, 0, 0);
+  private static final ApplyBounds BOUNDS = new ApplyBounds(16 << 20, 0, 0);
 
   private final KvStore store;
+  private final KvStore.Loader loader;
   private final SeenKeys seen = new SeenKeys();
 
   /// Its counts have one bucket for all keys. [#finish] splits it, which is far cheaper than doing
@@ -42,6 +41,7 @@ public final class HistoryImport {
     Invariant.check(
         AppliedState.read(store.latest()).equals(AppliedState.INITIAL),
         "an import begins with nothing");
+    loader = store.newLoader();
     workspace =
         new Workspace(
             store,
@@ -49,33 +49,27 @@ public final class HistoryImport {
             AppliedState.INITIAL,
             BOUNDS,
             new ReadAhead(store, BOUNDS));
+    workspace.loadInto(loader);
   }
 
   /// Appends a change.
   public void add(HistoryWalk.Change change) {
     KeyValue kv = change.current();
-    if (seen.add(kv.key())) {
-      workspace.keep(kv.key(), null);
-    }
+    byte[] row = seen.add(kv.key()) ? null : loader.getLive(kv.key().array());
+    workspace.keep(kv.key(), row == null ? null : Rows.live(row));
     revision = change.main();
     if (!change.isDeletion()) {
       workspace.put(
           kv.key(),
           new StoredVersion(
               revision, change.sub(), kv.createRevision(), kv.version(), kv.lease(), kv.value()));
-    } else if (workspace.head(kv.key()) != null) {
+    } else if (row != null) {
       workspace.delete(kv.key(), revision, change.sub());
     } else {
       // The history may hold a deletion without the version that it deleted.
       workspace.keepDeletion(kv.key(), revision, change.sub());
     }
-    maybeCommit();
-  }
-
-  private void maybeCommit() {
-    if (workspace.isFull()) {
-      workspace.commitRows();
-    }
+    workspace.loadRows();
   }
 
   /// The revision of the newest change so far.
@@ -90,7 +84,7 @@ public final class HistoryImport {
 
   /// The ids of the leases that the keys so far are attached to.
   public List<Long> attachedLeases() {
-    workspace.commitRows();
+    loader.finish();
     var ids = new ArrayList<Long>();
     try (KvStore.Cursor rows = store.latest().passing(KvStore.Space.LEASE_KEYS)) {
       while (rows.next()) {
@@ -108,11 +102,8 @@ public final class HistoryImport {
   /// @param currentRevision at least that of the newest change
   /// @param compactRevision the lowest readable revision; -1 if it was never compacted
   public void finish(List<Lease> leases, long currentRevision, long compactRevision) {
-    for (Lease lease : leases) {
-      workspace.putLease(lease);
-      maybeCommit();
-    }
-    workspace.commitRows();
+    leases.forEach(workspace::putLease);
+    loader.finish();
     Invariant.check(
         currentRevision >= revision, "no change is in the future", currentRevision, revision);
     workspace.compactTo(compactRevision);

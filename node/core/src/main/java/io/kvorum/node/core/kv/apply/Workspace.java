@@ -236,7 +236,9 @@ final class Workspace implements Keyspace {
     complete(state);
     store.write(batch);
     readAhead.written(cells.keySet(), state.appliedIndex());
-    startBatch();
+    batch = store.newBatch();
+    attachmentsChanged = false;
+    forgetCells();
   }
 
   /// Like `commit`, but never waits. The workspace takes no further changes.
@@ -255,16 +257,20 @@ final class Workspace implements Keyspace {
     withBytes(state).write(batch);
   }
 
-  /// Like `commit`, for an import that writes the key counts and the state once at its end.
-  void commitRows() {
-    writeChangedCells();
-    store.write(batch);
-    startBatch();
+  /// From now on the rows go to a loader, for an import that writes the key counts and the state
+  /// once at its end.
+  void loadInto(KvStore.Loader loader) {
+    batch = loader;
+    events = null;
   }
 
-  private void startBatch() {
-    batch = store.newBatch();
-    attachmentsChanged = false;
+  /// Passes the buffered changes to the loader, and forgets them.
+  void loadRows() {
+    writeChangedCells();
+    forgetCells();
+  }
+
+  private void forgetCells() {
     cells.clear();
     leases.clear();
     readBytes = 0;

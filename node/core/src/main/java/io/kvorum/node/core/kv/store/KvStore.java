@@ -117,12 +117,23 @@ public interface KvStore {
     int sizeBytes();
   }
 
+  /// A batch without a limit, for a store that nobody else uses and that a crash may ruin.
+  interface Loader extends Batch {
+    /// Reads a row of LIVE, also one that the store's readers do not see yet.
+    byte @Nullable [] getLive(byte[] key);
+
+    /// Makes all changes so far visible.
+    void finish();
+  }
+
   /// Returns a reader whose every call sees the newest state.
   Reader latest();
 
   Snapshot snapshot();
 
   Batch newBatch();
+
+  Loader newLoader();
 
   /// Applies the batch, which must not be used again.
   void write(Batch batch);
