@@ -52,9 +52,6 @@ final class Node {
 
   private static final Logger log = LoggerFactory.getLogger("node");
 
-  /// etcd's threshold for a warning about a sync of the log.
-  private static final Duration SLOW_SYNC = Duration.ofSeconds(1);
-
   /// Lines in ten seconds. All reads of an overloaded member are slow.
   private static final int MAX_SLOW_READ_LINES = 20;
 
@@ -362,9 +359,6 @@ final class Node {
     @Override
     public void logSynced(int entries, long bytes, long nanos) {
       metrics.logSynced(bytes, nanos);
-      if (nanos > SLOW_SYNC.toNanos()) {
-        tookTooLong(log.atWarn(), nanos, SLOW_SYNC).log("slow fdatasync");
-      }
     }
 
     @Override
