@@ -242,7 +242,7 @@ final class ChartConversion {
     notes.add(
         "  set tls.client.source to Secret, and replace extraDNSNames with a secretRef. That needs a certificate of your CA");
     notes.add(
-        "  for those names, for %s, and for any other name that clients use."
+        "  for those names, for %s, for localhost, and for any other name that clients use."
             .formatted(new Naming(name, namespace).host("*")));
   }
 
