@@ -29,9 +29,5 @@
       <groupId>io.kvorum</groupId>
       <artifactId>node-client</artifactId>
     </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-databind</artifactId>
-    </dependency>
   </dependencies>
 </project>
