@@ -192,17 +192,17 @@ final class EtcdTrustIT {
   private static SSLContext context(Chain chain) throws Exception {
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(
-        new KeyManager[] {new FixedKeyManager(chain)},
+        new KeyManager[] {new FixedChainKeys(chain)},
         new TrustManager[] {Trust.anyCertificate(_ -> {})},
         new SecureRandom());
     return context;
   }
 
   /// Shows the chain, whoever the other side says it trusts.
-  private static final class FixedKeyManager extends X509ExtendedKeyManager {
+  private static final class FixedChainKeys extends X509ExtendedKeyManager {
     private final Chain chain;
 
-    FixedKeyManager(Chain chain) {
+    FixedChainKeys(Chain chain) {
       this.chain = chain;
     }
 
