@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.config.ProxyConfig;
+import io.kvorum.node.datadir.DataDirectory;
 import io.kvorum.node.proxy.grpc.GrpcProxy;
 import io.kvorum.node.transport.tls.NodeTls;
 import java.io.IOException;
@@ -34,7 +35,8 @@ final class UsedSettingsTest {
   @Test
   void configuration_isReadByThoseItIsFor() throws Exception {
     Set<String> read = new TreeSet<>();
-    for (Class<?> ofModule : List.of(NodeTls.class, GrpcProxy.class, Main.class)) {
+    for (Class<?> ofModule :
+        List.of(NodeTls.class, GrpcProxy.class, DataDirectory.class, Main.class)) {
       Path code = Path.of(ofModule.getProtectionDomain().getCodeSource().getLocation().toURI());
       try (FileSystem jar = Files.isDirectory(code) ? null : FileSystems.newFileSystem(code)) {
         read.addAll(referredTo(jar == null ? code : jar.getPath("/")));
