@@ -11,6 +11,7 @@ import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLProtocolException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -55,8 +56,17 @@ public final class ServerTls {
   /// Records a failed handshake. A plain disconnect, as from port scans and probes, is ignored.
   public static void failed(@Nullable SocketAddress remote, Throwable cause) {
     if (!(cause instanceof ClosedChannelException)) {
-      RejectionLog.CONNECTIONS.record(remote, String.valueOf(cause.getMessage()));
+      RejectionLog.CONNECTIONS.record(remote, describe(cause));
     }
+  }
+
+  /// The JDK calls the alert of a client that gives up an "Unexpected exception". Only the cause
+  /// names the alert.
+  static String describe(Throwable failure) {
+    Throwable cause = failure.getCause();
+    return failure instanceof SSLProtocolException && cause != null
+        ? failure.getMessage() + ": " + cause.getMessage()
+        : String.valueOf(failure.getMessage());
   }
 
   private @Nullable String rejection(SSLSession session) {
