@@ -33,10 +33,10 @@ final class LayersTest {
           String.join(
               "|",
               "io\\.fabric8\\.kubernetes\\.client\\..*#(create|update|patch|replace|edit|accept|delete|evict|scale|restart|undo|pause|resume|exec|upload|serverSideApply|raw|sendAsync|consumeBytes).*",
-              "io\\.javaoperatorsdk\\..*(UpdateControl#patch|CacheUtils#).*",
+              "io\\.javaoperatorsdk\\..*(UpdateControl#patch|CacheUtils#|ResourceOperations#).*",
               "io\\.grpc\\.stub\\.ClientCalls#.*|.*Grpc#new.*Stub",
               ".*\\.AdminClient#(?!(<init>|statuses|members|read|dataHash|memory|keepOnly|watchLeader|onLeaderLoss|logInWith|logOut|takeAccessDenied|silence|close)$).*",
-              ".*\\.(StoreStates#write|SavedStatus#(write|expire)|Jobs#(create|delete))",
+              ".*\\.(StoreStates#write|Finalizers#set|SavedStatus#(write|expire)|Jobs#(create|delete))",
               ".*\\.(Destination|ClusterDirectory)#(delete|abortUploads)"));
 
   /// The classes of gRPC and Netty that any release may change, and those that intercept frames.
@@ -76,6 +76,7 @@ final class LayersTest {
           // They write for the classes above.
           "WriteGuard",
           "AdminClient",
+          "Finalizers",
           "Jobs",
           "SavedStatus",
           "StoreStates",

@@ -6,7 +6,6 @@ import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.javaoperatorsdk.operator.api.reconciler.PrimaryUpdateAndCacheUtils;
 import io.kvorum.crds.MetadataSpec;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreState;
@@ -16,6 +15,7 @@ import io.kvorum.operator.jobs.JobState;
 import io.kvorum.operator.jobs.Jobs;
 import io.kvorum.operator.kubernetes.ApiRejection;
 import io.kvorum.operator.kubernetes.EventRecorder;
+import io.kvorum.operator.kubernetes.Finalizers;
 import io.kvorum.operator.kubernetes.StoreStates;
 import io.kvorum.operator.objects.Labels;
 import java.time.Duration;
@@ -23,7 +23,6 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -59,14 +58,7 @@ final class BackupObjects {
 
   /// Adds or removes the finalizer, and returns the object as it is afterwards.
   <T extends HasMetadata> T setFinalizer(T object, boolean wanted) {
-    if (object.hasFinalizer(FINALIZER) == wanted) {
-      return object;
-    }
-    return Objects.requireNonNullElse(
-        wanted
-            ? PrimaryUpdateAndCacheUtils.addFinalizer(client, object, FINALIZER)
-            : PrimaryUpdateAndCacheUtils.removeFinalizer(client, object, FINALIZER),
-        object);
+    return Finalizers.set(client, object, FINALIZER, wanted);
   }
 
   /// False for an orphaning deletion. Kubernetes sets a finalizer until the StoreState has no

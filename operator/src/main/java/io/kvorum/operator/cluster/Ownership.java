@@ -10,10 +10,10 @@ import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.javaoperatorsdk.operator.api.reconciler.PrimaryUpdateAndCacheUtils;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreState;
+import io.kvorum.operator.kubernetes.Finalizers;
 import io.kvorum.operator.kubernetes.KubernetesClients;
 import io.kvorum.operator.kubernetes.RecentWrites;
 import io.kvorum.operator.members.MemberMapper;
@@ -287,10 +287,8 @@ public final class Ownership {
 
   StepOutcome setFinalizer(ClusterSettings settings, boolean wanted) {
     StoreCluster there = cluster(settings);
-    if (there != null && wanted) {
-      PrimaryUpdateAndCacheUtils.addFinalizer(client, there, Labels.FINALIZER);
-    } else if (there != null) {
-      PrimaryUpdateAndCacheUtils.removeFinalizer(client, there, Labels.FINALIZER);
+    if (there != null && settings.uid().equals(there.getMetadata().getUid())) {
+      Finalizers.set(client, there, Labels.FINALIZER, wanted);
     }
     return new StepOutcome.Applied();
   }
