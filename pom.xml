@@ -60,12 +60,12 @@
     <corretto-crypto.version>2.5.0</corretto-crypto.version>
     <errorprone.version>2.50.0</errorprone.version>
     <!-- The version that the operator SDK is built and tested with. -->
-    <fabric8.version>7.5.2</fabric8.version>
+    <fabric8.version>7.8.0</fabric8.version>
     <grpc.version>1.85.1</grpc.version>
     <gson.version>2.14.0</gson.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>2.23.0</jackson.version>
-    <javaoperatorsdk.version>5.2.3</javaoperatorsdk.version>
+    <javaoperatorsdk.version>5.5.0</javaoperatorsdk.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jetcd.version>0.8.7</jetcd.version>
     <jib.version>0.28.1</jib.version>
@@ -73,7 +73,6 @@
     <junit.version>6.1.3</junit.version>
     <logback.version>1.6.8</logback.version>
     <luaj.version>3.0.1</luaj.version>
-    <mockwebserver.version>7.7.0</mockwebserver.version>
     <!-- The minor version that gRPC is built with. The member uses the internals of both. -->
     <netty.version>4.2.22.Final</netty.version>
     <nimbus-jose.version>10.10</nimbus-jose.version>
@@ -94,7 +93,6 @@
     <guava.version>33.6.0-jre</guava.version>
     <httpcore.version>4.4.15</httpcore.version>
     <j2objc.version>3.1</j2objc.version>
-    <kotlin.version>1.9.10</kotlin.version>
 
     <!-- Maven plugins -->
     <exec-plugin.version>3.6.4</exec-plugin.version>
@@ -191,13 +189,6 @@
         <scope>import</scope>
       </dependency>
       <dependency>
-        <groupId>org.jetbrains.kotlin</groupId>
-        <artifactId>kotlin-bom</artifactId>
-        <version>${kotlin.version}</version>
-        <type>pom</type>
-        <scope>import</scope>
-      </dependency>
-      <dependency>
         <groupId>com.google.errorprone</groupId>
         <artifactId>error_prone_annotations</artifactId>
         <version>${errorprone.version}</version>
@@ -228,12 +219,6 @@
         <version>${httpcore.version}</version>
       </dependency>
 
-      <!-- Before 7.7 its shutdown has a race, which fails a random test. Drop this when fabric8 is as new. -->
-      <dependency>
-        <groupId>io.fabric8</groupId>
-        <artifactId>mockwebserver</artifactId>
-        <version>${mockwebserver.version}</version>
-      </dependency>
       <dependency>
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-classic</artifactId>

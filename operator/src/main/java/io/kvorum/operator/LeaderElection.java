@@ -52,8 +52,6 @@ public final class LeaderElection {
               .withRenewDeadline(RENEW_DEADLINE)
               .withRetryPeriod(RETRY_PERIOD)
               .withLeaderCallbacks(new LeaderCallbacks(this::won, this::lost, _ -> {}))
-              // The library's own exit call would hang in a shutdown hook.
-              .withExitOnStopLeading(false)
               .build());
     }
   }

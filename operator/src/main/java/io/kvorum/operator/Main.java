@@ -6,10 +6,13 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.javaoperatorsdk.operator.Operator;
 import io.javaoperatorsdk.operator.OperatorException;
+import io.javaoperatorsdk.operator.RegisteredController;
 import io.javaoperatorsdk.operator.api.config.ConfigurationService;
 import io.javaoperatorsdk.operator.api.config.ConfigurationServiceOverrider;
 import io.javaoperatorsdk.operator.api.config.ControllerConfigurationOverrider;
 import io.javaoperatorsdk.operator.api.monitoring.AggregatedMetrics;
+import io.javaoperatorsdk.operator.health.InformerHealthIndicator;
+import io.javaoperatorsdk.operator.health.InformerWrappingEventSourceHealthIndicator;
 import io.javaoperatorsdk.operator.processing.event.rate.LinearRateLimiter;
 import io.javaoperatorsdk.operator.processing.retry.GenericRetry;
 import io.kvorum.node.net.background.BackgroundFailures;
@@ -32,6 +35,7 @@ import java.io.IOException;
 import java.security.Security;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -259,9 +263,20 @@ public final class Main {
     }
   }
 
-  /// An operator on standby has no caches and counts as alive.
-  private static boolean isAlive(Operator operator) {
+  /// Whether all caches follow the API server. An operator that has not started counts as alive.
+  @SuppressWarnings("removal") // The SDK's own check passes a watch that never reconnects.
+  static boolean isAlive(Operator operator) {
     var runtime = operator.getRuntimeInfo();
-    return !runtime.isStarted() || runtime.allEventSourcesAreHealthy();
+    if (!runtime.isStarted()) {
+      return true;
+    }
+    var informers = new ArrayList<InformerHealthIndicator>();
+    for (RegisteredController<?> controller : runtime.getRegisteredControllers()) {
+      for (InformerWrappingEventSourceHealthIndicator<?> source :
+          controller.getControllerHealthInfo().informerEventSourceHealthIndicators().values()) {
+        informers.addAll(source.informerHealthIndicators().values());
+      }
+    }
+    return informers.stream().allMatch(informer -> informer.isRunning() && informer.isWatching());
   }
 }

@@ -28,7 +28,7 @@ final class NamespaceExecutor extends ForwardingExecutorService implements Metri
   private String nextNamespace = "";
 
   @Override
-  public void reconcileCustomResource(
+  public void reconciliationSubmitted(
       HasMetadata object, @Nullable RetryInfo retry, Map<String, Object> metadata) {
     nextNamespace = object.getMetadata().getNamespace();
   }

@@ -5,7 +5,7 @@ import io.javaoperatorsdk.operator.api.monitoring.Metrics;
 import io.javaoperatorsdk.operator.api.reconciler.Constants;
 import io.javaoperatorsdk.operator.processing.Controller;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
-import io.javaoperatorsdk.operator.processing.event.source.controller.ResourceAction;
+import io.javaoperatorsdk.operator.processing.event.source.ResourceAction;
 import io.javaoperatorsdk.operator.processing.event.source.controller.ResourceEvent;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -23,17 +23,17 @@ final class Recreations implements Metrics {
   }
 
   @Override
-  public void cleanupDoneFor(ResourceID id, Map<String, Object> metadata) {
+  public void cleanupDone(ResourceID id, Map<String, Object> metadata) {
     Controller<?> controller =
         controllers.get(metadata.getOrDefault(Constants.CONTROLLER_NAME, ""));
     if (controller != null && controller.getConfiguration().triggerReconcilerOnAllEvents()) {
-      // Unlike `get`, a list has no leftover of the operator's own writes.
+      // Unlike a list, `get` ignores a write of the operator that the watch has overtaken.
       controller
           .getEventSourceManager()
           .getControllerEventSource()
-          .list(id::isSameResource)
+          .get(id)
           .map(object -> new ResourceEvent(ResourceAction.ADDED, id, object))
-          .forEach(controller.getEventProcessor()::handleEvent);
+          .ifPresent(controller.getEventProcessor()::handleEvent);
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.kvorum.operator.cluster;
 
-import com.google.common.primitives.Longs;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Node;
@@ -99,8 +98,8 @@ public final class Informers implements ObjectCache, RecentWrites {
       super(config, context);
     }
 
-    /// An object as the watch has it. The SDK prefers the operator's last write until the next
-    /// event, which never comes if the watch has overtaken that write or missed the object.
+    /// An object as the watch has it. The SDK prefers the operator's last write until the watch has
+    /// passed it, even if the object is gone by then.
     Optional<T> watched(T object) {
       Cache<T> watch = manager();
       return watch.get(ResourceID.fromResource(object));
@@ -202,8 +201,7 @@ public final class Informers implements ObjectCache, RecentWrites {
     return watchesNodes ? source(Node.class).list().toList() : List.of();
   }
 
-  /// It reads the SDK's index, because one of fabric8 7.5 lacks an object during its update. A scan
-  /// took half of a pass among 200 clusters.
+  /// It reads the SDK's index. A scan took half of a pass among 200 clusters.
   @Override
   public <T extends HasMetadata> List<T> list(Class<T> type, Naming cluster) {
     var primary = new StoreCluster();
@@ -248,20 +246,8 @@ public final class Informers implements ObjectCache, RecentWrites {
 
   @SuppressWarnings("unchecked") // The source of an object's own class takes it.
   private <T extends HasMetadata> void remember(T object) {
-    var source = source((Class<T>) object.getClass());
-    ResourceID id = ResourceID.fromResource(object);
-    T before = source.get(id).orElse(null);
-    if (before == null) {
-      source.handleRecentResourceCreate(id, object);
-    } else if (!isNewer(before, object)) {
-      source.handleRecentResourceUpdate(id, object, before);
-    }
-  }
-
-  /// The watch may have overtaken the answer to a write. That must not hide the later change.
-  private static boolean isNewer(HasMetadata object, HasMetadata other) {
-    Long version = Longs.tryParse(String.valueOf(object.getMetadata().getResourceVersion()));
-    Long otherVersion = Longs.tryParse(String.valueOf(other.getMetadata().getResourceVersion()));
-    return version != null && otherVersion != null && version > otherVersion;
+    // The SDK compares resource versions, so a late answer hides no later change.
+    source((Class<T>) object.getClass())
+        .handleRecentResourceCreate(ResourceID.fromResource(object), object);
   }
 }

@@ -1,0 +1,43 @@
+package io.kvorum.operator;
+
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.server.mock.KubernetesCrudDispatcher;
+import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
+import io.fabric8.mockwebserver.Context;
+import io.fabric8.mockwebserver.MockWebServer;
+import io.javaoperatorsdk.operator.Operator;
+import io.kvorum.operator.cluster.status.OperatorMetrics;
+import io.kvorum.testkit.Await;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HashMap;
+import org.junit.jupiter.api.Test;
+
+final class LivenessTest {
+  private static final Duration BOUND = Duration.ofMinutes(1);
+
+  @Test
+  void operatorWhoseWatchesCannotReconnect_isNotAlive() {
+    var server =
+        new KubernetesMockServer(
+            new Context(),
+            new MockWebServer(),
+            new HashMap<>(),
+            new KubernetesCrudDispatcher(),
+            false);
+    server.init();
+    try (KubernetesClient client = server.createClient()) {
+      Operator operator =
+          ClusterReconcilerTest.start(client, new OperatorMetrics(InstantSource.system()));
+      try {
+        Await.until("all watches run", BOUND, () -> Main.isAlive(operator));
+
+        server.destroy();
+
+        Await.until("the operator needs a restart", BOUND, () -> !Main.isAlive(operator));
+      } finally {
+        operator.stop();
+      }
+    }
+  }
+}
