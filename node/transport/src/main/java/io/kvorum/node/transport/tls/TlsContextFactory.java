@@ -111,7 +111,6 @@ final class TlsContextFactory {
   }
 
   private SslContext build(SslContextBuilder builder, List<String> protocols, Trust trust) {
-    NettyTls.load();
     try {
       return builder
           .sslProvider(SslProvider.JDK)
