@@ -427,8 +427,8 @@ spec:
                     - name
                     type: object
                   claimName:
-                    description: A volume that an earlier restore or recovery has
-                      kept. This undoes a restore.
+                    description: A kept volume of this cluster. One that a restore
+                      has replaced undoes that restore.
                     maxLength: 253
                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     type: string

@@ -138,7 +138,7 @@ public record StoreOperationSpec(
       @Size(max = 253)
           @Pattern(Api.OBJECT_NAME)
           @JsonPropertyDescription(
-              "A volume that an earlier restore or recovery has kept. This undoes a restore.")
+              "A kept volume of this cluster. One that a restore has replaced undoes that restore.")
           @Nullable String claimName,
       @Default("false")
           @JsonPropertyDescription(

@@ -12,6 +12,7 @@ import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreBackupScheduleSpec;
 import io.kvorum.crds.StoreBackupStatus;
+import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreOperationSpec;
 import io.kvorum.crds.StoreUser;
@@ -232,13 +233,7 @@ public final class VolumeJobs {
 
   private Draft fromClaim(String name, @Nullable JobSpec options) {
     HasMetadata claim = client.persistentVolumeClaims().inNamespace(namespace).withName(name).get();
-    if (claim == null
-        || !(settings
-                .naming()
-                .cluster()
-                .equals(claim.getMetadata().getLabels().get(Labels.RETIRED_FROM))
-            || (Labels.isFor(settings.naming(), claim)
-                && ClusterObjects.isOrphan(settings, claim)))) {
+    if (claim == null || !isKept(claim)) {
       return new Draft.Impossible(
           "%s is no kept volume of this cluster; see kubectl get pvc -l %s=%s -n %s"
               .formatted(name, Labels.RETIRED_FROM, settings.naming().cluster(), namespace));
@@ -249,6 +244,20 @@ public final class VolumeJobs {
             options,
             claim.getMetadata().getLabels().get(Labels.FORMER_CLUSTER_ID),
             DEFAULT_BUMP));
+  }
+
+  /// A kept claim was retired, was left by an earlier cluster, or has lost its member and its Pod.
+  boolean isKept(HasMetadata claim) {
+    Naming naming = settings.naming();
+    if (!Labels.isFor(naming, claim)) {
+      return naming.cluster().equals(claim.getMetadata().getLabels().get(Labels.RETIRED_FROM));
+    }
+    String name = claim.getMetadata().getName();
+    return ClusterObjects.isOrphan(settings, claim)
+        || (!claim.isMarkedForDeletion()
+            && client.resources(StoreMember.class).inNamespace(namespace).withName(name).get()
+                == null
+            && client.pods().inNamespace(namespace).withName(name).get() == null);
   }
 
   /// A last backup lets a revision or a time reach up to the present.

@@ -89,6 +89,29 @@ final class RestoreInPlaceIT {
         cluster -> cluster.at("/status/warnings").toString().contains("BootstrapIgnored"));
   }
 
+  @Test
+  void claimOfARemovedMember_isRestoredInPlace() throws Exception {
+    kubernetes.applyCluster(
+        "kept",
+        "replicas: 2, storage: {size: 1Gi, retention: {whenDeleted: Delete, whenScaled: Retain}}");
+    try (var store = new StoreContents(kubernetes.awaitEndpoints("kept", 2).getFirst())) {
+      store.put("precious", "yes", 0);
+    }
+    var removed = new ArrayList<>(kubernetes.members("kept"));
+    kubernetes.patch("kept", "{\"replicas\": 1}");
+    String endpoint = kubernetes.awaitEndpoints("kept", 1).getFirst();
+    removed.removeAll(kubernetes.members("kept"));
+    kubernetes.kubectl("wait", "--for=delete", "--timeout=100s", "pod/" + removed.getFirst());
+    Kubernetes.mustSucceed(BackupFixture.etcdctl(endpoint, "del precious"));
+
+    assertThat(restore("kept", "removed", "claimName: " + removed.getFirst()))
+        .startsWith("Succeeded");
+
+    String restored = kubernetes.awaitEndpoints("kept", 1).getFirst();
+    assertThat(Kubernetes.mustSucceed(BackupFixture.etcdctl(restored, "get precious")))
+        .contains("yes");
+  }
+
   private String restore(String cluster, String name, String fields) {
     return trial.operate(
         name,

@@ -11,7 +11,6 @@ import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.MixedStores;
 import io.kvorum.operator.model.RestoreRecord;
 import io.kvorum.operator.objects.ClusterSettings;
-import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.standby.StandbyHealthRules;
 import java.util.List;
 import java.util.Optional;
@@ -116,8 +115,8 @@ final class Warnings {
         .map(names ->
             new Finding(
                 Reason.AMBIGUOUS_CLUSTER,
-                "PersistentVolumeClaims %s are kept because they may hold writes that this store lacks; remove the label %s from one and use a StoreOperation of type Restore with claimName, or delete them"
-                    .formatted(String.join(", ", names), Labels.CLUSTER_UID)));
+                "PersistentVolumeClaims %s are kept because they may hold writes that this store lacks; use a StoreOperation of type Restore with claimName, or delete them"
+                    .formatted(String.join(", ", names))));
   }
 
   /// A backup tool may bring them back after the cluster has started without them.
