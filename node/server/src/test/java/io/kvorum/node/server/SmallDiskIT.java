@@ -10,6 +10,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.config.Retention;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.datadir.offline.MemberHistory;
+import io.kvorum.node.datadir.offline.TestRestore;
 import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.PutRequest;
@@ -140,6 +144,28 @@ final class SmallDiskIT {
         assertThat(write(node, i % 10)).as("write %d", i).isEqualTo("OK");
       }
     }
+  }
+
+  @Test
+  void restoreThatFillsTheDisk_fails_andSucceedsWithRoom(@TempDir Path elsewhere)
+      throws IOException {
+    var history = new MemberHistory();
+    for (int key = 0; key < 100; key++) {
+      var value = new byte[1_000_000];
+      random.nextBytes(value);
+      history.add(
+          new Command.Put(Bytes.utf8("k" + key), Bytes.wrap(value), 0, false, false, false));
+    }
+    var restore =
+        new TestRestore(history.save(elsewhere.resolve("backup.db")), directory.resolve("m1"));
+    Path room = Files.write(directory.resolve("room"), new byte[20 << 20]);
+    fillDisk();
+    Files.delete(room);
+
+    restore.run().assertFailed("DiskFull", "free space, or use a larger one");
+
+    Files.delete(directory.resolve("stranger"));
+    assertThat(restore.ifMissing().run().number("revision")).isEqualTo(101);
   }
 
   private String write(LocalCluster.Node node, int key) {

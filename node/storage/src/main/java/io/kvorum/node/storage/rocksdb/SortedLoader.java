@@ -17,7 +17,8 @@ import org.rocksdb.Options;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileWriter;
 
-/// Fills a store with sorted files, which RocksDB ingests. That spares the memtable's skip list.
+/// Fills a store with sorted files, which RocksDB ingests. That spares the memtable's skip list. It
+/// also fails on a full disk, where plain writes would hang in a write stall.
 ///
 /// Changes are collected in a run. While one run fills, a second thread writes the one before it.
 final class SortedLoader implements KvStore.Loader {
