@@ -42,6 +42,7 @@ class PerformancePageTest {
     plot("memory", "compare", "(put c.*|1 M keys: load.*)", RESIDENT);
     plot("start", "compare", "(fresh start.*)", SECONDS);
     plot("first-puts", "compare", "(puts in second.*)", RATE);
+    plot("recovery", "compare", "((failover|fourth|rolling|all clients).*), \\d members?", SECONDS);
     plot("million", "compare", "1 M keys: (.*), 1 member", SECONDS);
     plot("large-time", "large", "large: (.*), 1 member", SECONDS);
     plot("large-writes", "large", "large: ((load|rounds).*), 1 member", WRITTEN);
@@ -52,6 +53,7 @@ class PerformancePageTest {
     summary("Puts a second, 100 clients", "compare", "(put c100), 3 members", RATE);
     summary("Reads a second, 100 clients", "compare", "(range-l c100), 3 members", RATE);
     summary("Puts a second, one client", "compare", "(put c1), 3 members", RATE);
+    summary("Failover, seconds", "compare", "(failover).*", SECONDS);
     summary("First start, seconds", "compare", "(fresh start).*, 3 members", SECONDS);
     summary("Idle CPU, millicores", "idle", "(idle).*", MILLICORES);
     summary("Idle memory, MB", "idle", "(idle).*", RESIDENT);
