@@ -27,7 +27,6 @@ final class Recreations implements Metrics {
     Controller<?> controller =
         controllers.get(metadata.getOrDefault(Constants.CONTROLLER_NAME, ""));
     if (controller != null && controller.getConfiguration().triggerReconcilerOnAllEvents()) {
-      // Unlike a list, `get` ignores a write of the operator that the watch has overtaken.
       controller
           .getEventSourceManager()
           .getControllerEventSource()

@@ -83,6 +83,9 @@ final class ClusterReconcilerTest {
   /// If not empty, the caches get this list of StoreClusters and no news.
   private volatile String staleList = "";
 
+  /// Whether a status can be written although the list is stale.
+  private volatile boolean acceptsStatus;
+
   record Incident(String request, MockResponse answer) {}
 
   private final class Api extends KubernetesCrudDispatcher {
@@ -113,7 +116,7 @@ final class ClusterReconcilerTest {
       if (!staleList.isEmpty() && line.contains("/storeclusters?")) {
         return endedWatch().setBody(staleList);
       }
-      if (!staleList.isEmpty() && line.matches(STATUS)) {
+      if (!staleList.isEmpty() && !acceptsStatus && line.matches(STATUS)) {
         return failure(409);
       }
       return line.startsWith("PATCH") ? failure(422) : super.dispatch(request);
@@ -288,6 +291,27 @@ final class ClusterReconcilerTest {
             });
 
     assertThat(patches).isNotEmpty().allMatch(path -> path.contains("/storeclusters/"));
+  }
+
+  @Test
+  void cacheThatLacksTheOperatorsStatus_isBypassed() {
+    acceptsStatus = true;
+    run(
+        client -> {
+          client.resource(Demo.cluster("paused: true")).create();
+          staleList =
+              Serialization.asJson(client.resources(StoreCluster.class).inAnyNamespace().list());
+        },
+        client -> {
+          var cluster = client.resource(Demo.cluster("paused: true, replicas: 5"));
+          Await.until("it has a status", BOUND, () -> cluster.get().getStatus() != null);
+          Await.until("the edit meets no conflict", BOUND, () -> cluster.unlock().update() != null);
+
+          Await.until(
+              "the edit is observed",
+              BOUND,
+              () -> Objects.equals(cluster.get().getStatus().observedGeneration(), 2L));
+        });
   }
 
   /// What the first passes patch, if the StoreCluster changes just after it was cached.

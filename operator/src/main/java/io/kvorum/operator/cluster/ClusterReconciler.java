@@ -74,6 +74,10 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   /// When each running pass began, by `System.nanoTime`.
   private final Map<ResourceID, Long> passes = new ConcurrentHashMap<>();
 
+  /// The latest resource version of each cluster whose status was written, until the cache has it.
+  /// The SDK could cache the write, but its cleanup after a new list can deadlock the controller.
+  private final Map<ResourceID, String> latestVersions = new ConcurrentHashMap<>();
+
   private final ReconcileLimit limit = new ReconcileLimit();
 
   /// Apart from the watchdog, which may wait for the API server.
@@ -132,8 +136,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
             TimeUnit.NANOSECONDS,
             () -> permit.maybeRelease(Duration.ofNanos(System.nanoTime() - began), silence(id)));
     Timers.Timer alarm =
-        Timers.every(
-            watchdog, staleNanos, TimeUnit.NANOSECONDS, () -> reportHang(cluster, context));
+        Timers.every(watchdog, staleNanos, TimeUnit.NANOSECONDS, () -> reportHang(cluster));
     try {
       return pass(cluster, context);
     } catch (StackOverflowError e) {
@@ -157,12 +160,11 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
         .anyMatch(began -> System.nanoTime() - began > HANG_FACTOR * staleNanos);
   }
 
-  private void reportHang(StoreCluster seen, Context<StoreCluster> context) {
+  private void reportHang(StoreCluster seen) {
     try {
       StoreCluster cluster = shared.client().resource(seen).get();
       if (cluster != null) {
-        reportStale(
-            cluster, ErrorStatus.failure(new TimeoutException("a pass does not end")), context);
+        reportStale(cluster, ErrorStatus.failure(new TimeoutException("a pass does not end")));
       }
     } catch (RuntimeException | StackOverflowError e) {
       // One cluster's object must not stop the operator.
@@ -173,10 +175,10 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
     }
   }
 
-  private void reportStale(StoreCluster cluster, Finding why, Context<StoreCluster> context) {
+  private void reportStale(StoreCluster cluster, Finding why) {
     StoreClusterStatus status = ErrorStatus.of(cluster, why, shared.clock().instant());
     shared.metrics().failed(ResourceID.fromResource(cluster), status);
-    ManagedCluster.report(shared, cluster, status, each -> save(cluster, each, context));
+    ManagedCluster.report(shared, cluster, status, each -> save(cluster, each));
   }
 
   private UpdateControl<StoreCluster> pass(StoreCluster cached, Context<StoreCluster> context) {
@@ -202,19 +204,27 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
             !cluster.isMarkedForDeletion() && !context.isPrimaryResourceFinalStateUnknown());
       }
       if (!context.isPrimaryResourceDeleted()) {
-        reportStale(cluster, ErrorStatus.DELETED, context);
+        reportStale(cluster, ErrorStatus.DELETED);
       }
       return UpdateControl.noUpdate();
     }
     return UpdateControl.<StoreCluster>noUpdate()
-        .rescheduleAfter(managed.reconcile(cluster, status -> save(cluster, status, context)));
+        .rescheduleAfter(managed.reconcile(cluster, status -> save(cluster, status)));
   }
 
   /// A deletion follows the retention policy that the API server has now.
   private Optional<StoreCluster> whole(StoreCluster cached) {
-    return cached.isMarkedForDeletion() || Stubs.isStub(cached)
-        ? stored(cached)
-        : Optional.of(cached);
+    ResourceID id = ResourceID.fromResource(cached);
+    String latest = latestVersions.remove(id);
+    if (cached.isMarkedForDeletion() || Stubs.isStub(cached)) {
+      return stored(cached);
+    }
+    if (latest == null || latest.equals(cached.getMetadata().getResourceVersion())) {
+      return Optional.of(cached);
+    }
+    Optional<StoreCluster> stored = stored(cached);
+    stored.ifPresent(there -> latestVersions.put(id, there.getMetadata().getResourceVersion()));
+    return Optional.of(stored.orElse(cached));
   }
 
   private Optional<StoreCluster> stored(StoreCluster cached) {
@@ -238,24 +248,21 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   public ErrorStatusUpdateControl<StoreCluster> updateErrorStatus(
       StoreCluster cluster, Context<StoreCluster> context, Exception cause) {
     if (context.getRetryInfo().map(RetryInfo::getAttemptCount).orElse(0) >= QUIET_FAILURES) {
-      whole(cluster).ifPresent(there -> reportStale(there, ErrorStatus.failure(cause), context));
+      whole(cluster).ifPresent(there -> reportStale(there, ErrorStatus.failure(cause)));
     }
     return ErrorStatusUpdateControl.defaultErrorProcessing();
   }
 
-  /// The SDK caches the write. A conflict is not retried: the status may be that of an older spec.
-  private boolean save(
-      StoreCluster cluster, StoreClusterStatus status, Context<StoreCluster> context) {
+  /// A conflict is not retried: the status may be that of an older spec.
+  private boolean save(StoreCluster cluster, StoreClusterStatus status) {
     var changed = new StoreCluster();
     changed.setMetadata(cluster.getMetadata());
     changed.setSpec(cluster.getSpec());
     changed.setStatus(status);
     try {
       StoreCluster saved = shared.client().resource(changed).updateStatus();
-      context
-          .eventSourceRetriever()
-          .getControllerEventSource()
-          .handleRecentResourceUpdate(ResourceID.fromResource(cluster), saved, cluster);
+      latestVersions.put(
+          ResourceID.fromResource(cluster), saved.getMetadata().getResourceVersion());
       return true;
     } catch (KubernetesClientException e) {
       if (e.getCode() == HttpURLConnection.HTTP_CONFLICT
