@@ -143,6 +143,8 @@ summarize() {
 run_maven() {
   local start=$root/target/test.start status=0
   touch "$start"
+  # Failsafe would fail on an earlier run's summary in a module whose integration tests are not selected now.
+  rm -f "$root"/{*,*/*}/target/failsafe-reports/failsafe-summary.xml
   maven -T 3 --fail-at-end -Dorg.slf4j.simpleLogger.showThreadName=true "${@:2}" 9>&- \
     | tee "$root/target/maven.log" | filter_test_log "$1" || status=$?
   [ $status = 0 ] || printf 'kvorum: FAILED. Modules that need a failed one were not tested. See target/maven.log and MODULE/target/*-reports\n'
