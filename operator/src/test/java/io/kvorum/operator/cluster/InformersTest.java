@@ -34,7 +34,10 @@ final class InformersTest {
   @Test
   void podThatWasCreatedAndDeletedUnseen_isNotListed() {
     run(informers -> {
-      informers.wrote(Demo.pod(settings));
+      Pod pod = Demo.pod(settings);
+      pod.getMetadata().setResourceVersion("1000");
+      informers.wrote(pod);
+      assertThat(informers.get(Pod.class, "default", pod.getMetadata().getName())).isPresent();
 
       assertThat(pods(informers)).isEmpty();
     });
