@@ -41,6 +41,22 @@ updates:
     groups:
       site: {update-types: [minor, patch]}
 
+  - package-ecosystem: pip
+    directory: /e2e/python
+    schedule: {interval: weekly}
+    cooldown: {default-days: 7}
+    commit-message: {prefix: e2e}
+    groups:
+      python: {update-types: [minor, patch]}
+
+  - package-ecosystem: npm
+    directory: /e2e/node
+    schedule: {interval: weekly}
+    cooldown: {default-days: 7}
+    commit-message: {prefix: e2e}
+    groups:
+      node: {update-types: [minor, patch]}
+
   - package-ecosystem: github-actions
     directory: /
     schedule: {interval: weekly}

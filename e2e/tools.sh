@@ -8,12 +8,14 @@ export PATH=$PATH:/usr/sbin:$tool_cache/debian/usr/bin:$tool_cache/debian/usr/sb
 # Programs as command:Debian package.
 debian_tools=(etcdctl:etcd-client etcd:etcd-server curl:curl openssl:openssl dnsmasq:dnsmasq-base ps:procps setpriv:util-linux
   script:bsdutils runc:runc prometheus:prometheus promtool:prometheus git:git patronictl:python3-etcd patronictl:patroni
-  chromium:chromium strace:strace mkfs.ext4:e2fsprogs mount:mount faketime:faketime)
+  chromium:chromium strace:strace mkfs.ext4:e2fsprogs mount:mount faketime:faketime ss:iproute2)
 
 get_all_tools() {
   get_debian_tools
   get_languages
   build_go_programs || fail 'cannot build the Go test programs; see the errors above'
+  get_python_clients || printf 'kvorum: cannot install the Python clients of etcd\n' >&2
+  get_node_client || printf 'kvorum: cannot install the Node client of etcd\n' >&2
 }
 
 # A program that cannot be had is named, and its tests are skipped later.
@@ -84,6 +86,47 @@ link_old_etcd() {
     fi
   done < <(type -ap etcd)
   printf 'kvorum: the tests of API v2 need etcd 3.4 on the PATH\n' >&2
+}
+
+get_python_clients() {
+  local venv
+  get_venv python-clients "$root/e2e/python/requirements.txt" && write_tool pyclient "$venv/bin/python" "$root/e2e/python/client.py"
+}
+
+get_node_client() {
+  local source=$root/e2e/node packages
+  packages=$tool_cache/node-client-$(sha256sum <"$source/package-lock.json" | cut -c1-12)
+  if [ ! -e "$packages/complete" ]; then
+    printf 'kvorum: installing node-client into %s\n' "$tool_cache" >&2
+    mkdir -p "$packages"
+    cp "$source"/package{,-lock}.json "$packages"
+    (cd "$packages" && npm ci --ignore-scripts --no-audit --no-fund >&2 && touch complete) || return
+  fi
+  write_tool nodeclient env "NODE_PATH=$packages/node_modules" "$(command -v node)" "$source/client.js"
+}
+
+# write_tool NAME WORD...: makes a command a program of target/tools/bin.
+write_tool() {
+  local file=$root/target/tools/bin/$1
+  shift
+  printf '#!/usr/bin/env bash\nexec %s "$@"\n' "${*@Q}" >"$file"
+  chmod +x "$file"
+}
+
+# get_venv NAME REQUIREMENTS: sets venv to a Python environment in the cache. Each version of the requirements has its own.
+get_venv() {
+  local python=python3
+  venv=$tool_cache/$1-$(sha256sum <"$2" | cut -c1-12)
+  [ ! -e "$venv/complete" ] || [ ! -x "$venv/bin/python" ] || return 0
+  if ! python3 -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then
+    get_conda python 'python>=3.11' "$1 needs Python 3.11 or later, with venv,"
+    python=$tool_cache/python/bin/python
+    [ -x "$python" ] || return
+  fi
+  printf 'kvorum: installing %s into %s\n' "$1" "$tool_cache" >&2
+  "$python" -m venv --clear "$venv" \
+    && "$venv/bin/python" -m pip install -q --disable-pip-version-check --no-compile -r "$2" \
+    && touch "$venv/complete"
 }
 
 # get_conda DIRECTORY PACKAGE ADVICE

@@ -36,7 +36,7 @@ jobs:
       options: --privileged --init
     timeout-minutes: ${{ matrix.minutes }}
     steps:
-      - run: apt-get update -q && apt-get install -qy --no-install-recommends ca-certificates git
+      - run: apt-get update -q && apt-get install -qy --no-install-recommends ca-certificates git python3-venv
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
         with: {distribution: temurin, java-version: "25", cache: maven}

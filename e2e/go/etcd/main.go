@@ -28,6 +28,8 @@ func main() {
 	case "goclient":
 		if len(os.Args) > 1 && os.Args[1] == "steady" {
 			runSteady(os.Args[2:])
+		} else if len(os.Args) > 1 && os.Args[1] == "commands" {
+			runCommands()
 		} else if len(os.Args) > 1 && os.Args[1] == "leases" {
 			runLeases(os.Args[2:])
 		} else if len(os.Args) > 1 && os.Args[1] == "watches" {

@@ -81,6 +81,7 @@ public final class Program implements AutoCloseable {
     private final List<String> command = new ArrayList<>();
     private final Map<String, String> environment = new HashMap<>();
     private Path directory = Path.of("").toAbsolutePath();
+    private OutputStream outputCopy = OutputStream.nullOutputStream();
 
     /// A class that is named by hand may start programs under any runner.
     private boolean mayStart =
@@ -138,6 +139,12 @@ public final class Program implements AutoCloseable {
       return this;
     }
 
+    /// Also writes the standard output to `copy`, as it arrives.
+    public Launch copyingOutputTo(OutputStream copy) {
+      outputCopy = copy;
+      return this;
+    }
+
     /// The command with all its arguments.
     public List<String> words() {
       return List.copyOf(command);
@@ -165,7 +172,7 @@ public final class Program implements AutoCloseable {
         }
       });
       try {
-        return new Program(String.join(" ", command), builder.start());
+        return new Program(String.join(" ", command), builder.start(), outputCopy);
       } catch (IOException e) {
         throw new UncheckedIOException("cannot start " + command, e);
       }
@@ -192,12 +199,12 @@ public final class Program implements AutoCloseable {
   private final Capture output;
   private final Capture errors;
 
-  private Program(String name, Process process) {
+  private Program(String name, Process process, OutputStream outputCopy) {
     this.name = name;
     this.process = process;
     running.add(process);
-    this.output = new Capture(process.getInputStream());
-    this.errors = new Capture(process.getErrorStream());
+    this.output = new Capture(process.getInputStream(), outputCopy);
+    this.errors = new Capture(process.getErrorStream(), OutputStream.nullOutputStream());
   }
 
   /// A program with its first arguments; the name is searched on the PATH.
@@ -430,13 +437,13 @@ public final class Program implements AutoCloseable {
     private final ByteArrayOutputStream captured = new ByteArrayOutputStream();
     private final Thread thread;
 
-    Capture(InputStream stream) {
-      this.thread = Thread.ofPlatform().daemon().start(() -> drain(stream));
+    Capture(InputStream stream, OutputStream copy) {
+      this.thread = Thread.ofPlatform().daemon().start(() -> drain(stream, copy));
     }
 
-    private void drain(InputStream stream) {
+    private void drain(InputStream stream, OutputStream copy) {
       var buffer = new byte[8_192];
-      try (stream) {
+      try (stream; copy) {
         for (int n = stream.read(buffer); n >= 0; n = stream.read(buffer)) {
           synchronized (captured) {
             if (captured.size() > CAPTURED_BYTES_MAX) {
@@ -444,6 +451,7 @@ public final class Program implements AutoCloseable {
             }
             captured.write(buffer, 0, n);
           }
+          copy.write(buffer, 0, n);
         }
       } catch (IOException closed) {
         // The program was killed, or the test closed the pipe. Keep the output so far.

@@ -8,6 +8,11 @@ import java.util.concurrent.TimeUnit;
 /// or are held until the link recovers, as TCP does during packet loss.
 final class LinkCondition {
 
+  private static final int PACKET_BYTES = 1_448;
+
+  /// Linux sends a lost packet again this long after its acknowledgment was due.
+  private static final Duration RETRANSMISSION = Duration.ofMillis(200);
+
   private boolean held;
   private volatile long delayMillis;
 
@@ -15,6 +20,9 @@ final class LinkCondition {
   private volatile long bytesPerSecond;
 
   private long passed;
+  private Duration roundTrip = Duration.ZERO;
+  private int packetsPerLoss;
+  private int packetsSinceLoss;
 
   synchronized void hold() {
     held = true;
@@ -28,6 +36,23 @@ final class LinkCondition {
     bytesPerSecond = bytes;
   }
 
+  /// Unlike a delay, distance does not keep the next bytes from leaving.
+  synchronized void lengthen(Duration roundTrip, int packetsPerLoss) {
+    this.roundTrip = roundTrip;
+    this.packetsPerLoss = packetsPerLoss;
+  }
+
+  /// How long the next bytes are under way. TCP turns a loss into a delay.
+  synchronized Duration nextTransit(int bytes) {
+    if (roundTrip.isZero()) {
+      return Duration.ZERO;
+    }
+    packetsSinceLoss += Math.ceilDiv(bytes, PACKET_BYTES);
+    boolean lost = packetsSinceLoss >= packetsPerLoss;
+    packetsSinceLoss %= packetsPerLoss;
+    return roundTrip.dividedBy(2).plus(lost ? roundTrip.plus(RETRANSMISSION) : Duration.ZERO);
+  }
+
   /// How many bytes have come to the other end.
   synchronized long passed() {
     return passed;
@@ -36,6 +61,7 @@ final class LinkCondition {
   /// All that was done to the way is undone.
   synchronized void open() {
     held = false;
+    roundTrip = Duration.ZERO;
     delayMillis = 0;
     bytesPerSecond = 0;
     notifyAll();

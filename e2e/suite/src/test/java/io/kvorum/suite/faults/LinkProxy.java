@@ -1,5 +1,9 @@
 package io.kvorum.suite.faults;
 
+import io.kvorum.testkit.Pacing;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -12,6 +16,9 @@ import java.util.function.Supplier;
 /// A proxy, on its own address, for the connections from one member to another.
 final class LinkProxy implements AutoCloseable {
 
+  /// One connection: its socket to the caller, and its socket to the target.
+  record Flow(Socket near, Socket far) {}
+
   private static final int CHUNK_BYTES = 16 << 10;
   private static final int CONNECT_MILLIS = 2_000;
 
@@ -20,6 +27,8 @@ final class LinkProxy implements AutoCloseable {
   private final LinkCondition there;
   private final LinkCondition back;
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
+  private final Set<Flow> flows = ConcurrentHashMap.newKeySet();
+  private final Set<Socket> forgotten = ConcurrentHashMap.newKeySet();
   private volatile boolean rejecting;
   private volatile boolean swallowing;
 
@@ -58,6 +67,16 @@ final class LinkProxy implements AutoCloseable {
     rejecting = false;
   }
 
+  Set<Flow> flows() {
+    return Set.copyOf(flows);
+  }
+
+  /// From now on the flow's bytes vanish, and neither end is told.
+  void forget(Flow flow) {
+    forgotten.add(flow.near());
+    forgotten.add(flow.far());
+  }
+
   private void accept() {
     while (!listener.isClosed()) {
       try {
@@ -86,6 +105,7 @@ final class LinkProxy implements AutoCloseable {
       far.setTcpNoDelay(true);
       open.add(near);
       open.add(far);
+flows.add(new Flow(near, far));
       Thread answers = Thread.ofVirtual().start(() -> pump(far, near, back));
       pump(near, far, there);
       answers.join();
@@ -96,26 +116,51 @@ final class LinkProxy implements AutoCloseable {
     } finally {
       open.remove(near);
       open.remove(far);
+flows.remove(new Flow(near, far));
     }
   }
 
   /// Ends both sockets when one of them ends.
-  private static void pump(Socket from, Socket to, LinkCondition way) {
+  private void pump(Socket from, Socket to, LinkCondition way) {
     var chunk = new byte[CHUNK_BYTES];
     try (from;
         to) {
+      CompletableFuture<?> underWay = CompletableFuture.completedFuture(true);
       for (int n = from.getInputStream().read(chunk);
           n >= 0;
           n = from.getInputStream().read(chunk)) {
+        if (forgotten.contains(from)) {
+          continue;
+        }
         way.pass(n);
-        to.getOutputStream().write(chunk, 0, n);
+        Duration transit = way.nextTransit(n);
+        if (transit.isZero() && underWay.isDone()) {
+          to.getOutputStream().write(chunk, 0, n);
+        } else {
+          underWay = deliver(Arrays.copyOf(chunk, n), to, transit, underWay);
+        }
       }
+      underWay.join();
     } catch (IOException broken) {
       abort(from);
       abort(to);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  private static CompletableFuture<?> deliver(byte[] bytes, Socket to, Duration transit, CompletableFuture<?> earlier) {
+    return CompletableFuture.runAsync(
+        () -> {
+          Pacing.pause(transit);
+          earlier.join();
+          try {
+            to.getOutputStream().write(bytes);
+          } catch (IOException broken) {
+            abort(to);
+          }
+        },
+        Thread::startVirtualThread);
   }
 
   /// Closes it as a machine does that knows nothing of the connection.

@@ -13,15 +13,16 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /// Passes each new connection to the first ready member. It probes as the operator's Pods are
 /// probed, and leaves open connections alone.
-final class LoadBalancer implements AutoCloseable {
+public final class LoadBalancer implements AutoCloseable {
   private static final int FAILURE_THRESHOLD = 3;
 
   private final String address = Loopback.next(MemberProcess.CLIENT_PORT);
   private final Set<MemberProcess> unready = ConcurrentHashMap.newKeySet();
+  private final Set<MemberProcess> terminating = ConcurrentHashMap.newKeySet();
   private final LinkProxy proxy;
   private volatile boolean closed;
 
-  LoadBalancer(List<MemberProcess> members) throws IOException {
+  public LoadBalancer(List<MemberProcess> members) throws IOException {
     proxy =
         new LinkProxy(
             new InetSocketAddress(address, MemberProcess.CLIENT_PORT),
@@ -31,14 +32,37 @@ final class LoadBalancer implements AutoCloseable {
     members.forEach(member -> Thread.ofVirtual().start(() -> probe(member)));
   }
 
-  String endpoint() {
+  public String address() {
+    return address;
+  }
+
+  public String endpoint() {
     return address + ":" + MemberProcess.CLIENT_PORT;
+  }
+
+  LinkProxy proxy() {
+    return proxy;
+  }
+
+  /// Stops routing to the member at once, as Kubernetes does when it deletes a Pod.
+  public void remove(MemberProcess member) {
+    terminating.add(member);
+  }
+
+  /// Routes to the member again from its next successful probe.
+  public void add(MemberProcess member) {
+    unready.add(member);
+    terminating.remove(member);
+  }
+
+  public boolean routesTo(MemberProcess member) {
+    return !terminating.contains(member) && !unready.contains(member);
   }
 
   private InetSocketAddress choose(List<MemberProcess> members) {
     MemberProcess chosen =
         members.stream()
-            .filter(each -> !unready.contains(each))
+            .filter(this::routesTo)
             .findFirst()
             .orElse(members.getFirst());
     return new InetSocketAddress(chosen.address(), MemberProcess.CLIENT_PORT);
@@ -59,7 +83,7 @@ final class LoadBalancer implements AutoCloseable {
 
   private static boolean isReady(MemberProcess member) {
     try {
-      return Http.get("http://" + member.endpoint() + "/readyz").status() == 200;
+      return Http.get(member.healthUrl() + "/readyz").status() == 200;
     } catch (IOException _) {
       return false;
     }

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -46,7 +47,7 @@ public final class ProxiedNetwork implements AutoCloseable {
     return member + "_peer";
   }
 
-  Path hostsFile(String member) {
+  public Path hostsFile(String member) {
     return directory.resolve(member + ".hosts");
   }
 
@@ -131,6 +132,12 @@ public final class ProxiedNetwork implements AutoCloseable {
   public void isolate(String member) {
     inbound(member, LinkCondition::hold);
     outbound(member, LinkCondition::hold);
+  }
+
+  /// Puts the member this far from the others, and loses one packet in `packetsPerLoss` each way.
+  public void moveAway(String member, Duration roundTrip, int packetsPerLoss) {
+    inbound(member, way -> way.lengthen(roundTrip, packetsPerLoss));
+    outbound(member, way -> way.lengthen(roundTrip, packetsPerLoss));
   }
 
   /// Nobody can connect to the member. The connections that it opens work.

@@ -20,7 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /// An ext4 file system in a file. It can lose what was not synced, as in a power cut.
-final class LoopDisk implements AutoCloseable {
+public final class LoopDisk implements AutoCloseable {
   private static final Duration BOUND = Duration.ofMinutes(1);
 
   /// Small, so that the log's segments are small and are soon reused.
@@ -52,17 +52,22 @@ final class LoopDisk implements AutoCloseable {
 
   /// Mounts a new file system on a new directory in `directory`.
   LoopDisk(Path directory) throws IOException {
+    this(directory, SIZE);
+  }
+
+  /// @param size as mkfs takes it, such as `8G`
+  public LoopDisk(Path directory, String size) throws IOException {
     if (!Files.isWritable(Path.of("/dev/loop-control"))) {
-      Program.skipTest("a power cut needs root and loop devices");
+      Program.skipTest("a disk of its own needs root and loop devices");
     }
     root = Files.createTempDirectory(directory, "disk").toRealPath();
     image = Path.of(root + ".img");
-    run("mkfs.ext4", "-q", "-b", "4096", image.toString(), SIZE);
+    run("mkfs.ext4", "-q", "-b", "4096", image.toString(), size);
     mount();
     Runtime.getRuntime().addShutdownHook(atExit);
   }
 
-  Path root() {
+  public Path root() {
     return root;
   }
 

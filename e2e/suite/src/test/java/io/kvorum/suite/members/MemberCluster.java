@@ -99,7 +99,7 @@ public final class MemberCluster implements AutoCloseable {
   }
 
   /// `infra0=http://...,infra1=http://...`
-  String initialCluster() {
+  public String initialCluster() {
     return members.stream()
         .map(member -> member.name() + "=" + member.peerUrl())
         .collect(Collectors.joining(","));
@@ -160,7 +160,7 @@ public final class MemberCluster implements AutoCloseable {
   }
 
   /// From now on etcdctl shows this certificate, if one is asked for, and has these flags.
-  void identify(String certificate, String... flags) {
+  public void identify(String certificate, String... flags) {
     shown = certificate;
     identity = List.of(flags);
   }
@@ -187,7 +187,7 @@ public final class MemberCluster implements AutoCloseable {
   }
 
   /// As above, against one member.
-  String succeedAt(String endpoint, String... arguments) {
+  public String succeedAt(String endpoint, String... arguments) {
     return output(commandAt(endpoint, arguments).run(COMMAND_BOUND), arguments);
   }
 

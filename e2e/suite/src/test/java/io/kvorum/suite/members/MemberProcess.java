@@ -13,6 +13,7 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// One member: its name, its own loopback address with the standard ports, its directory, and its
@@ -41,7 +42,10 @@ public final class MemberProcess implements AutoCloseable {
   private final Path directory;
 
   /// Where the other members find it: its own address, or a name.
-  private final String peerHost;
+  private String peerHost;
+
+  /// What its certificate has besides the usual names, each after a comma.
+  private String moreNames = "";
 
   private final @Nullable Certificates certificates;
   private final @Nullable ProxyProcess proxy;
@@ -114,7 +118,7 @@ public final class MemberProcess implements AutoCloseable {
   }
 
   /// Where it says in plaintext how it is.
-  private String healthUrl() {
+  public String healthUrl() {
     return certificates == null ? scheme() + ownEndpoint() : metricsUrl();
   }
 
@@ -122,11 +126,18 @@ public final class MemberProcess implements AutoCloseable {
     return "http://" + address + ":" + METRICS_PORT;
   }
 
+  /// Has its peers find it by its name, and its clients at these addresses too. It must use TLS.
+  public void placeBehind(List<String> addresses) throws Exception {
+    peerHost = name;
+    moreNames = ",DNS:" + name + ",IP:" + String.join(",IP:", addresses);
+    renewCertificate(Objects.requireNonNull(certificates));
+  }
+
   /// Gives it a certificate, or a new one while it runs.
   void renewCertificate(Certificates certificates) throws Exception {
     String next = name + "-next";
     // A member that dials others comes from the usual address, which etcd looks for, too.
-    String names = "IP:" + address + ",IP:127.0.0.1,DNS:" + ANY;
+    String names = "IP:" + address + ",IP:127.0.0.1,DNS:" + ANY + moreNames;
     if (proxy != null) {
       names += ",IP:" + proxy.address();
       certificates.issueNameless(name + DIALLING, "IP:127.0.0.1");
@@ -211,6 +222,11 @@ public final class MemberProcess implements AutoCloseable {
       throw new IllegalStateException(name + " was not started");
     }
     return program;
+  }
+
+  /// Delays each sync of its log, such as by `300ms`, until the result is closed.
+  public Program delaySyncs(String delay) {
+    return Program.command("strace", "-fqq", "-o/dev/null", "--trace=fdatasync", "--inject=fdatasync:delay_enter=" + delay, "-p" + program().pid()).start();
   }
 
   /// Waits until it says that it serves, which takes a leader, and until its client port is open: a

@@ -1,0 +1,11 @@
+package io.kvorum.suite.day;
+
+
+/// All that an application needs to reach a store. Its user may read and write `/USER/`.
+///
+/// @param endpoint `HOST:PORT`
+public record Access(String endpoint, Tls tls, String user, String password) {
+
+  /// The names of PEM files. The key is in PKCS #8.
+  public record Tls(String ca, String certificate, String key) {}
+}

@@ -1,0 +1,57 @@
+package io.kvorum.suite.faults;
+
+import io.kvorum.testkit.Pacing;
+import io.kvorum.testkit.Program;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/// A firewall before load balancers. It drops a flow silently once neither end has sent a packet
+/// for some time. It asks the kernel for the packets, because a proxy reads no TCP keep-alive.
+public final class ForgetfulFirewall {
+  private static final Duration PERIOD = Duration.ofSeconds(2);
+  private static final Pattern SOCKET = Pattern.compile("([\\d.]+)]?:(\\d+) +\\S*?([\\d.]+)]?:(\\d+)\\s.* segs_in:(\\d+)");
+
+  /// It lasts while the number of a flow's packets stays the same.
+  private record Silence(LinkProxy.Flow flow, long packets) {}
+
+  private ForgetfulFirewall() {}
+
+  /// Watches the flows for `length`. Those that it has dropped stay so.
+  public static void run(List<LoadBalancer> balancers, Duration idleTimeout, Duration length) {
+    var sinceNanos = new HashMap<Silence, Long>();
+    for (long round = 0; round < length.dividedBy(PERIOD); round++) {
+      Pacing.pause(PERIOD);
+      Map<String, Long> packets = receivedPackets();
+      long now = System.nanoTime();
+      for (LoadBalancer balancer : balancers) {
+        for (LinkProxy.Flow flow : balancer.proxy().flows()) {
+          long count = packets.getOrDefault(ends(flow.near()), 0L) + packets.getOrDefault(ends(flow.far()), 0L);
+          if (now - sinceNanos.computeIfAbsent(new Silence(flow, count), _ -> now) > idleTimeout.toNanos()) {
+            balancer.proxy().forget(flow);
+          }
+        }
+      }
+    }
+  }
+
+  /// By the [#ends] of each socket.
+  private static Map<String, Long> receivedPackets() {
+    String sockets = Program.command("ss", "-HOtin", "state", "established").run(FaultyCluster.BOUND).output();
+    var packets = new HashMap<String, Long>();
+    for (Matcher found = SOCKET.matcher(sockets); found.find(); ) {
+      packets.put("/%s:%s /%s:%s".formatted(found.group(1), found.group(2), found.group(3), found.group(4)), Long.parseLong(found.group(5)));
+    }
+    assertThat(packets).as(sockets).isNotEmpty();
+    return packets;
+  }
+
+  private static String ends(Socket socket) {
+    return socket.getLocalSocketAddress() + " " + socket.getRemoteSocketAddress();
+  }
+}
