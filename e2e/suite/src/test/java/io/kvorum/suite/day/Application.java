@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// application would: it logs in, locks or watches again.
 public final class Application implements Closeable {
   private static final int OBJECTS = 10;
+  private static final int ROUNDS_PER_TTL = 6;
+  private static final String EXPIRED_TOKEN = "invalid auth token";
   private static final String VALUE = "v".repeat(2_000);
 
   public enum Habit {
@@ -59,6 +61,10 @@ public final class Application implements Closeable {
     this.access = access;
     this.plan = plan;
     this.harms = harms;
+  }
+
+  Duration roundPause() {
+    return plan.sessionTtl().dividedBy(ROUNDS_PER_TTL);
   }
 
   private Habit habit() {
@@ -105,8 +111,9 @@ public final class Application implements Closeable {
       report(Harm.Kind.ENDED_WATCH, reason);
       watching = false;
     }
-    if (habit() == Habit.IDLE) {
-      // The Python clients would hide that a watch is rejected for its expired token.
+    // The Python clients would hide that an idle token has expired. Node's client opens no more
+    // watches after one was rejected.
+    if (habit() == Habit.IDLE || reason.contains(EXPIRED_TOKEN)) {
       close();
     }
   }
@@ -191,7 +198,7 @@ public final class Application implements Closeable {
   private void fail(IOException error) {
     String message = String.valueOf(error.getMessage());
     report(Harm.Kind.ERROR, message);
-    if (message.contains("invalid auth token")) {
+    if (message.contains(EXPIRED_TOKEN)) {
       // The Python clients log in only once.
       close();
     }

@@ -18,7 +18,6 @@ import java.util.function.Consumer;
 /// Applications that work side by side, each in rounds.
 public final class Applications implements Closeable {
   static final Duration BOUND = Duration.ofMinutes(3);
-  private static final Duration ROUND_PAUSE = Duration.ofSeconds(1);
 
   /// An event that takes longer is missed.
   private static final Duration EVENT_TIMEOUT = Duration.ofSeconds(30);
@@ -52,7 +51,7 @@ public final class Applications implements Closeable {
         } finally {
           working.readLock().unlock();
         }
-        Pacing.pause(ROUND_PAUSE);
+        Pacing.pause(application.roundPause());
       }
     }
   }

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.IntStream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /// The ordinary day of one product. Each library has a busy and an idle application on each member.
@@ -78,23 +79,25 @@ final class Day {
         day.startApplications(libraries);
         for (Phase phase : form.phases()) {
           outcomes.put(phase, day.live(phase));
-          System.out.printf("%s %s, %s: %s%n", Instant.now(), product, phase.title, outcomes.get(phase));
+          
         }
       } catch (AssertionError e) {
-        throw new AssertionError("%s failed after %s, with %s%n%s".formatted(product, outcomes.keySet(), Set.copyOf(day.harms), day.site.logTails()), e);
+        throw new AssertionError("%s failed after %s%n%s".formatted(product, outcomes.keySet(), day.site.logTails()), e);
       }
       return outcomes;
     }
   }
 
   private void startApplications(List<ClientLibrary> libraries) {
+    log("applications start");
     site.restoreLeader();
-    for (int i = 0; i < form.holders(); i++) {
-      site.addUser("holder" + i);
-      applications.start(application(libraries.getFirst(), "holder" + i, Site.FOLLOWER, Habit.HOLDING));
+    List<String> holders = IntStream.range(0, form.holders()).mapToObj(i -> "holder" + i).toList();
+    holders.forEach(site::addUser);
+    libraries.forEach(library -> site.addUser(library.name()));
+    for (String holder : holders) {
+      applications.start(application(libraries.getFirst(), holder, Site.FOLLOWER, Habit.HOLDING));
     }
     for (ClientLibrary library : libraries) {
-      site.addUser(library.name());
       for (int i = 0; i < Site.MEMBERS; i++) {
         Application busy = application(library, library.name(), i, Habit.BUSY);
         Application idle = application(library, library.name(), i, Habit.IDLE);
@@ -107,11 +110,21 @@ final class Day {
 
   private Application application(ClientLibrary library, String user, int member, Habit habit) {
     var plan = new Application.Plan(habit + "-" + member, habit, form.callTimeout(), form.sessionTtl());
-    return new Application(library, site.access(user, member), plan, harms::add);
+    return new Application(library, site.access(user, member), plan, this::report);
+  }
+
+  private void report(Harm harm) {
+    log(harm);
+    harms.add(harm);
+  }
+
+  private void log(Object event) {
+    System.out.println(Instant.now() + " " + directory.getFileName() + ": " + event);
   }
 
   /// A phase includes the recovery from it, so there is one fault at a time.
   private Outcome live(Phase phase) throws IOException {
+    log(phase.title);
     switch (phase) {
       case QUIET -> work(form.calm());
       case BACKUP -> backUp();
@@ -131,6 +144,7 @@ final class Day {
     var seen = new ArrayList<Harm>();
     harms.drainTo(seen);
     var outcome = new Outcome(seen, ImmutableMultiset.copyOf(protections));
+    log("protections " + protections);
     protections.clear();
     // etcd drops the calls that meet a transfer.
     applications.betweenCalls(site::restoreLeader);
@@ -155,7 +169,8 @@ final class Day {
   }
 
   private void addUser() {
-    site.addUser("newcomer");
+    // A call that meets the change may be rejected.
+    applications.betweenCalls(() -> site.addUser("newcomer"));
     work(form.calm());
   }
 
@@ -190,7 +205,7 @@ final class Day {
     long bytes = Files.getFileStore(data).getUsableSpace() - FREE_BYTES;
     Program.Result filled = Program.command("fallocate", "--length=" + bytes, other.toString()).run(Applications.BOUND);
     assertThat(filled.exitCode()).as(filled.errors()).isZero();
-    work(form.fault().dividedBy(2));
+    work(form.fault().dividedBy(3));
     Files.delete(other);
     // An alarm would spoil the next phase.
     site.etcdctl("alarm", "disarm");

@@ -22,7 +22,7 @@ final class OrdinaryDayIT {
   private static final Day.Form SHORT = new Day.Form(
       EnumSet.of(Phase.QUIET, Phase.BACKUP, Phase.COMPACTION, Phase.SLOW_FOLLOWER, Phase.CROWDED_VOLUME, Phase.ROLLING_RESTART),
       /* calm= */ Duration.ofSeconds(1),
-      /* fault= */ Duration.ofSeconds(22),
+      /* fault= */ Duration.ofSeconds(30),
       /* callTimeout= */ Duration.ofSeconds(60),
       /* sessionTtl= */ Duration.ofSeconds(30),
       /* holders= */ 0,

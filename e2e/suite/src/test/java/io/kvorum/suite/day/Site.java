@@ -15,11 +15,9 @@ import io.kvorum.testkit.Http;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 
 /// Three members of either product, as on Kubernetes: with TLS, users, 1Gi of memory and a volume of
 /// 8Gi each. Clients reach them through proxies, so all come from one address.
@@ -37,7 +35,7 @@ final class Site {
   private final Certificates certificates;
   private final MemberCluster cluster;
   private final ProxiedNetwork network;
-  private final List<LoadBalancer> service = new ArrayList<>();
+  private final LoadBalancer service;
   private final List<String> flags;
 
   /// The closer ends all that this starts.
@@ -47,16 +45,13 @@ final class Site {
     cluster = MemberCluster.withTls(product, directory, MEMBERS, certificates);
     network = new ProxiedNetwork(directory, name -> name);
     closer.register(network::close);
-    for (int i = 0; i < MEMBERS; i++) {
-      var balancer = new LoadBalancer(IntStream.range(i, i + MEMBERS).mapToObj(this::member).toList());
-      closer.register(balancer::close);
-      service.add(balancer);
-    }
+    service = new LoadBalancer(cluster.members());
+    closer.register(service::close);
     for (MemberProcess member : cluster.members()) {
       var volume = new LoopDisk(directory, "8G");
       closer.register(volume::close);
       Files.createSymbolicLink(member.dataDirectory(), Files.createDirectory(volume.root().resolve("data")));
-      member.placeBehind(service.stream().map(LoadBalancer::address).toList());
+      member.placeBehind(service.addresses());
       network.join(member.name(), member.address());
     }
     closer.register(cluster::close);
@@ -70,7 +65,8 @@ final class Site {
   private void launch(MemberProcess member) {
     String hosts = network.hostsFile(member.name()).toString();
     member.start(member.launch()
-            .under("unshare", "--mount", "sh", "-c", WITH_HOSTS, hosts)
+            // Linux may share the CPU out by session, as it does by a Pod's cgroup.
+            .under("setsid", "unshare", "--mount", "sh", "-c", WITH_HOSTS, hosts)
             .environment("JDK_JAVA_OPTIONS", "-XX:MaxRAM=1g")
             .with(member.flags("--", true, cluster.initialCluster(), "new").toArray(String[]::new))
             .with(flags.toArray(String[]::new)));
@@ -84,7 +80,7 @@ final class Site {
     return network;
   }
 
-  List<LoadBalancer> service() {
+  LoadBalancer service() {
     return service;
   }
 
@@ -102,7 +98,7 @@ final class Site {
 
   Access access(String user, int preferredMember) {
     var tls = new Access.Tls(certificates.file("ca.crt"), certificates.file("client.crt"), certificates.file("client-pkcs8.key"));
-    return new Access(service.get(preferredMember).endpoint(), tls, user, password(user));
+    return new Access(service.endpoint(preferredMember), tls, user, password(user));
   }
 
   private static String password(String user) {
@@ -111,13 +107,13 @@ final class Site {
 
   /// Stops the member as the deletion of its Pod does.
   void stop(MemberProcess member) {
-    service.forEach(balancer -> balancer.remove(member));
+    service.remove(member);
     member.program().signal("TERM");
     member.program().awaitExit(Applications.BOUND);
   }
 
   void start(MemberProcess member) {
-    service.forEach(balancer -> balancer.add(member));
+    service.add(member);
     launch(member);
     awaitRecovery();
   }
@@ -127,7 +123,7 @@ final class Site {
     for (MemberProcess member : cluster.members()) {
       member.awaitHealthy();
       member.program().awaitWhileAlive(member.name() + " has recovered", Applications.BOUND,
-          () -> service.stream().allMatch(balancer -> balancer.routesTo(member)) && metrics(member, "kvorum_member_degraded").isEmpty());
+          () -> service.routesTo(member) && metrics(member, "kvorum_member_degraded").isEmpty());
     }
   }
 

@@ -5,13 +5,12 @@ import io.kvorum.testkit.Program;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import static org.assertj.core.api.Assertions.assertThat;
 
-/// A firewall before load balancers. It drops a flow silently once neither end has sent a packet
+/// A firewall before a load balancer. It drops a flow silently once neither end has sent a packet
 /// for some time. It asks the kernel for the packets, because a proxy reads no TCP keep-alive.
 public final class ForgetfulFirewall {
   private static final Duration PERIOD = Duration.ofSeconds(2);
@@ -23,17 +22,17 @@ public final class ForgetfulFirewall {
   private ForgetfulFirewall() {}
 
   /// Watches the flows for `length`. Those that it has dropped stay so.
-  public static void run(List<LoadBalancer> balancers, Duration idleTimeout, Duration length) {
+  public static void run(LoadBalancer balancer, Duration idleTimeout, Duration length) {
     var sinceNanos = new HashMap<Silence, Long>();
     for (long round = 0; round < length.dividedBy(PERIOD); round++) {
       Pacing.pause(PERIOD);
       Map<String, Long> packets = receivedPackets();
       long now = System.nanoTime();
-      for (LoadBalancer balancer : balancers) {
-        for (LinkProxy.Flow flow : balancer.proxy().flows()) {
+      for (LinkProxy proxy : balancer.proxies()) {
+        for (LinkProxy.Flow flow : proxy.flows()) {
           long count = packets.getOrDefault(ends(flow.near()), 0L) + packets.getOrDefault(ends(flow.far()), 0L);
           if (now - sinceNanos.computeIfAbsent(new Silence(flow, count), _ -> now) > idleTimeout.toNanos()) {
-            balancer.proxy().forget(flow);
+            proxy.forget(flow);
           }
         }
       }

@@ -7,41 +7,49 @@ import io.kvorum.testkit.Pacing;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /// Passes each new connection to the first ready member. It probes as the operator's Pods are
-/// probed, and leaves open connections alone.
+/// probed, and leaves open connections alone. It has an address for each member, at which that member
+/// comes first.
 public final class LoadBalancer implements AutoCloseable {
   private static final int FAILURE_THRESHOLD = 3;
 
-  private final String address = Loopback.next(MemberProcess.CLIENT_PORT);
+  private final List<String> addresses = new ArrayList<>();
   private final Set<MemberProcess> unready = ConcurrentHashMap.newKeySet();
   private final Set<MemberProcess> terminating = ConcurrentHashMap.newKeySet();
-  private final LinkProxy proxy;
+  private final List<LinkProxy> proxies = new ArrayList<>();
   private volatile boolean closed;
 
   public LoadBalancer(List<MemberProcess> members) throws IOException {
-    proxy =
-        new LinkProxy(
-            new InetSocketAddress(address, MemberProcess.CLIENT_PORT),
-            () -> choose(members),
-            new LinkCondition(),
-            new LinkCondition());
+    for (int first = 0; first < members.size(); first++) {
+      var order = new ArrayList<>(members);
+      Collections.rotate(order, -first);
+      addresses.add(Loopback.next(MemberProcess.CLIENT_PORT));
+      var address = new InetSocketAddress(addresses.getLast(), MemberProcess.CLIENT_PORT);
+      proxies.add(new LinkProxy(address, () -> choose(order), new LinkCondition(), new LinkCondition()));
+    }
     members.forEach(member -> Thread.ofVirtual().start(() -> probe(member)));
   }
 
-  public String address() {
-    return address;
+  public List<String> addresses() {
+    return addresses;
   }
 
-  public String endpoint() {
-    return address + ":" + MemberProcess.CLIENT_PORT;
+  String endpoint() {
+    return endpoint(0);
   }
 
-  LinkProxy proxy() {
-    return proxy;
+  public String endpoint(int firstMember) {
+    return addresses.get(firstMember) + ":" + MemberProcess.CLIENT_PORT;
+  }
+
+  List<LinkProxy> proxies() {
+    return proxies;
   }
 
   /// Stops routing to the member at once, as Kubernetes does when it deletes a Pod.
@@ -92,6 +100,6 @@ public final class LoadBalancer implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    proxy.close();
+    proxies.forEach(LinkProxy::close);
   }
 }
