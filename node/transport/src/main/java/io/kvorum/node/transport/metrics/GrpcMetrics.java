@@ -7,6 +7,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.logging.Protection;
 import io.prometheus.metrics.core.datapoints.DistributionDataPoint;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.Histogram;
@@ -319,10 +320,11 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
     @Override
     public void streamClosed(Status status) {
       Status answered = answer;
-      if (client != null) {
-        String name = method.labels[2];
+      Status sent = answered == null ? status : answered;
+      String name = method.labels[2];
+      if (!Protection.maybeRecord(client, name, sent) && client != null) {
         long millis = WRITES.contains(name) ? (System.nanoTime() - startNanos) / 1_000_000 : 0;
-        callers.ended(client, name, answered == null ? status : answered, millis);
+        callers.ended(client, name, sent, millis);
       }
       method.handled[(answered == null ? unanswered(status) : answered.getCode()).value()]
           .increment();

@@ -2,6 +2,7 @@ package io.kvorum.node.transport.metrics;
 
 import io.kvorum.node.net.limits.OpenFiles;
 import io.kvorum.node.transport.logging.Logs;
+import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.logging.RejectionLog;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
@@ -39,6 +40,16 @@ public final class ProcessMetrics {
         .callback(callback -> {
           for (RejectionLog rejections : List.of(RejectionLog.CONNECTIONS, RejectionLog.LOGINS)) {
             callback.call((double) rejections.count(), rejections.what());
+          }
+        })
+        .register(registry);
+    CounterWithCallback.builder()
+        .name("kvorum_protections_total")
+        .help("Rejections, disconnections and delays of clients by limits that etcd lacks.")
+        .labelNames("reason")
+        .callback(callback -> {
+          for (Protection protection : Protection.values()) {
+            callback.call((double) protection.count(), protection.label());
           }
         })
         .register(registry);

@@ -3,6 +3,7 @@ package io.kvorum.node.transport.rpc;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.node.core.kv.model.KeyValue;
+import io.kvorum.node.transport.logging.Protection;
 
 /// Every error a client can see, with the code and the text that etcd answers. Clients compare the
 /// texts byte by byte.
@@ -60,27 +61,27 @@ public enum ApiError {
   NOT_PRIMARY_LESSOR(Status.Code.UNKNOWN, "not a primary lessor"),
   /// The code from etcd's error table, which Go clients derive from the text. etcd's servers send
   /// Unknown, which is useless to other clients.
-  TOO_MANY_REQUESTS(Status.Code.RESOURCE_EXHAUSTED, "etcdserver: too many requests"),
+  TOO_MANY_REQUESTS(Protection.QUEUE_FULL, "etcdserver: too many requests"),
   TOO_MUCH_WORK(
-      Status.Code.RESOURCE_EXHAUSTED,
+      Protection.TRANSACTION_READS,
       "kvorum: the transaction reads the same keys too often, split it into smaller ones"),
   DELETION_TOO_LARGE(
-      Status.Code.RESOURCE_EXHAUSTED,
+      Protection.DELETION_TOO_LARGE,
       "kvorum: the disk has no room for the history of this deletion, delete fewer keys at a time and compact"),
   KEY_TOO_LONG(
       Status.Code.INVALID_ARGUMENT,
       "kvorum: a key is longer than " + KeyValue.MAX_KEY_BYTES + " bytes; use a shorter key"),
   TOO_MANY_ACCOUNTS(
-      Status.Code.RESOURCE_EXHAUSTED,
+      Protection.ACCOUNTS,
       "kvorum: too many users, roles and permissions for this member's memory; delete some or raise its memory limit"),
   TOO_MANY_LEASES(
-      Status.Code.RESOURCE_EXHAUSTED,
+      Protection.LEASES,
       "kvorum: too many leases for this member's memory, revoke some or raise its memory limit"),
   TOO_MANY_HOLDS(
       Status.Code.RESOURCE_EXHAUSTED,
       "kvorum: too many archives hold this cluster's history; release one with ctl backup release"),
   TENANT_FULL(
-      Status.Code.RESOURCE_EXHAUSTED,
+      Protection.TENANT_QUOTA,
       "kvorum: the tenant has reached its quota or its limit of leases; delete keys or leases, or ask for a larger quota"),
   AWAITING_AUTH(
       Status.Code.UNAVAILABLE,
@@ -95,12 +96,12 @@ public enum ApiError {
       "kvorum: this cluster is a standby, and takes no writes until its cut-over"),
   /// The response alone exceeds the memory for all responses, or 2 GiB if it is sent in chunks.
   ANSWER_TOO_LARGE(
-      Status.Code.RESOURCE_EXHAUSTED,
+      Protection.RESPONSE_SIZE,
       "kvorum: the response is too large for this member's memory; read the range"
           + " in pages with a limit, or raise the memory limit"),
   /// Like [#ANSWER_TOO_LARGE], for a request that has changed keys.
   ANSWER_LEFT_OUT(
-      Status.Code.RESOURCE_EXHAUSTED,
+      Protection.RESPONSE_SIZE,
       "kvorum: the request was applied, but its response is too large for this"
           + " member's memory; read the keys separately, in pages"),
 
@@ -165,6 +166,12 @@ public enum ApiError {
   ApiError(Status.Code code, String text) {
     this.text = text;
     this.exception = code.toStatus().withDescription(text).asRuntimeException();
+  }
+
+  /// An error that counts as a protection whenever a call ends with it.
+  ApiError(Protection protection, String text) {
+    this(Status.Code.RESOURCE_EXHAUSTED, text);
+    protection.register(exception.getStatus());
   }
 
   public Status.Code code() {
