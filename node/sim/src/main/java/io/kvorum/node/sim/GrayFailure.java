@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
 
-/// A run with one lasting [GrayFault]. It checks that clients leave a degraded member in time, and
-/// that no other member takes a step. Then the clients fall silent. The member must stay degraded
+/// A run with one lasting [GrayFault]. It checks that clients leave a failing member in time, and
+/// stay with any other. Then the clients fall silent. The member must stay degraded
 /// until the fault ends, and recover afterwards. Only one that cannot read may count as stuck.
 final class GrayFailure {
   private static final int SECOND = 10 * Simulation.TICK;
@@ -22,7 +22,6 @@ final class GrayFailure {
   private static final int RECOVERY_SECONDS = 30;
   private static final int DURATION = (LOAD_SECONDS + IDLE_SECONDS) * SECOND;
   private static final int CATCH_UP_SECONDS = 3;
-  private static final int FLOOD_READS = 100;
   private static final int QUIET_SECONDS = 4;
 
   /// How long a witness waits for its read.
@@ -53,9 +52,13 @@ final class GrayFailure {
     pass(START_SECONDS, Mode.IDLE);
     simulation.pass(random.nextInt(10));
     begin();
-    int allowed = fault.rule == Rule.SERVED_IN_10_SECONDS ? 10 : 30;
+    int allowed = fault.rule == Rule.SERVED_IN_10_SECONDS ? 10 : 20;
     pass(allowed, Mode.TOLERANT);
-    pass(LOAD_SECONDS - allowed, fault.rule == Rule.NO_STEP ? Mode.TOLERANT : Mode.DEMANDING);
+    pass(LOAD_SECONDS - allowed, fault.rule.drains() ? Mode.DEMANDING : Mode.TOLERANT);
+    Invariant.check(
+        fault.rule != Rule.HANDS_OVER || (reached != Step.HEALTHY && leader() != victim),
+        "a slow member reports it, and does not lead",
+        fault);
     pass(IDLE_SECONDS, Mode.IDLE);
     Invariant.check(isAnyStuck() == fault.makesStuck(), "a stuck member stops renewing", fault);
     end();
@@ -71,19 +74,23 @@ final class GrayFailure {
     return simulation.processes().stream().anyMatch(process -> process.verdict().stuck());
   }
 
+  private SimulatedMachine leader() {
+    return simulation.processes().stream()
+        .filter(SimulatedProcess::isLeader)
+        .findFirst()
+        .map(process -> process.machine)
+        .orElse(victim);
+  }
+
   private void begin() {
-    SimulatedMachine leader =
-        simulation.processes().stream()
-            .filter(SimulatedProcess::isLeader)
-            .findFirst()
-            .map(process -> process.machine)
-            .orElse(victim);
+    SimulatedMachine leader = leader();
     victim = fault.hitsLeader(simulation.plan.seed()) ? leader : allBut(leader).getFirst();
     simulation.timeline.add(victim.id, "meets", fault);
     lasts = true;
     List<SimulatedMachine> others = allBut(victim);
     int delay = random.nextInt(150, 400);
     double loss = random.nextDouble(0.2, 0.3);
+    long end = simulation.schedule.now() + DURATION;
     switch (fault) {
       case PARTITION -> bothWays(victim, others, this::cut);
       case HEARS_NOBODY -> others.forEach(other -> cut(other, victim));
@@ -91,8 +98,12 @@ final class GrayFailure {
       case CUT_FROM_LEADER -> bothWays(victim, List.of(leader), this::cut);
       case SLOW_DISK -> victim.syncDelay = delay;
       case STALLED_DISK -> victim.stall(DURATION);
-      case STALLED_APPLY -> victim.applyStalledUntil = simulation.schedule.now() + DURATION;
-      case STARVED_CPU -> makeLate(victim, 50, 2 * delay);
+      case STALLED_APPLY -> victim.applyStalledUntil = end;
+      case ALL_APPLY_STALLED -> all.forEach(each -> each.applyStalledUntil = end);
+      case GETS_NO_ENTRIES -> others.forEach(other -> other.losesEntriesTo.add(victim.id));
+      case SENDS_NO_ENTRIES -> others.forEach(other -> victim.losesEntriesTo.add(other.id));
+      case MOVES_AWAY -> degrade(victim, others, 100, 0.01);
+      case STARVED_CPU -> makeLate(victim, 2 * delay);
       case SLOW_LINKS -> degrade(victim, others, delay, 0);
       case LOSSY_LINKS -> degrade(victim, others, 0, loss);
       case LOSSY_OUTBOUND ->
@@ -100,7 +111,7 @@ final class GrayFailure {
       case LOSSY_TO_LEADER -> degrade(victim, List.of(leader), 0, loss);
       case ALL_DISKS_SLOW -> all.forEach(each -> each.syncDelay = random.nextInt(delay, 2 * delay));
       case ALL_DISKS_STALLED -> all.forEach(each -> each.stall(DURATION));
-      case ALL_STARVED -> all.forEach(each -> makeLate(each, 50, delay));
+      case ALL_STARVED -> all.forEach(each -> makeLate(each, delay));
       case ALL_LINKS_LOSSY -> all.forEach(each -> degrade(each, all, 0, loss / 2));
       case QUORUM_LOST ->
           others.stream().skip(all.size() / 2 - 1).forEach(each -> bothWays(each, all, this::cut));
@@ -112,7 +123,6 @@ final class GrayFailure {
         victim.syncDelay = delay;
         others.forEach(other -> other.assessesHealth = false);
       }
-      case BUSY -> makeLate(victim, 1_000, delay);
       case FAR_AWAY -> {}
       case ONE_PAUSE -> victim.pause(random.nextInt(20 * SECOND));
       case RESTART -> victim.kill(random.nextInt(20 * SECOND));
@@ -143,13 +153,12 @@ final class GrayFailure {
     bothWays(one, others, (from, to) -> simulation.network.degrade(from.id, to.id, delay, loss));
   }
 
-  /// Lets the process react only now and then, while it uses this much CPU.
-  private void makeLate(SimulatedMachine machine, int millicores, int maxPause) {
+  /// Lets the process react only now and then.
+  private void makeLate(SimulatedMachine machine, int maxPause) {
     if (lasts) {
       int pause = random.nextInt(maxPause / 2, maxPause);
-      machine.millicores = millicores;
       machine.pause(pause);
-      simulation.schedule.in(pause + 20L, () -> makeLate(machine, millicores, maxPause));
+      simulation.schedule.in(pause + 20L, () -> makeLate(machine, maxPause));
     }
   }
 
@@ -157,6 +166,7 @@ final class GrayFailure {
     lasts = false;
     for (SimulatedMachine machine : all) {
       machine.syncDelay = 0;
+      machine.losesEntriesTo.clear();
       degrade(machine, all, 0, 0);
     }
   }
@@ -164,7 +174,6 @@ final class GrayFailure {
   private void pass(int seconds, Mode mode) {
     for (int tick = 0; tick < seconds * SECOND / Simulation.TICK; tick++) {
       clients.tick(mode);
-      maybeFlood(mode);
       simulation.pass(1);
       for (SimulatedProcess process : simulation.processes()) {
         check(process);
@@ -175,28 +184,26 @@ final class GrayFailure {
     }
   }
 
-  /// A neighbour keeps a slow member's queue of reads full, while nobody writes.
-  private void maybeFlood(Mode mode) {
-    SimulatedProcess process = victim.process();
-    if (lasts && fault == GrayFault.SLOW_LINKS && mode == Mode.IDLE && process != null) {
-      var read = new Request.Read(new SimulatedProcess.Operator("answers a flood"));
-      process.post(replica -> Collections.nCopies(FLOOD_READS, read).forEach(replica::accept));
-    }
-  }
-
   private void check(SimulatedProcess process) {
     Step step = process.verdict().step();
     Invariant.check(
         !process.verdict().stuck() || (process.machine == victim && fault.makesStuck()),
         "a member that is slow, idle or no worse than its peers keeps renewing",
         fault);
+    if (!fault.rule.drains()) {
+      Step last = fault == GrayFault.SLOW_DISK ? Step.UNREADY : Step.TRANSFER_LEADERSHIP;
+      Invariant.check(last.isAtLeast(step), "a member that serves keeps its clients", process.verdict());
+    }
+    if (fault.rule == Rule.STAYS_READY) {
+      return;
+    }
     if (process.machine != victim || fault.rule == Rule.NO_STEP) {
       Invariant.check(
           step == Step.HEALTHY, "only a degraded minority takes a step", process.verdict());
       return;
     }
-    boolean steady = lasts ? step.isAtLeast(reached) : step == reached || step == Step.HEALTHY;
-    Invariant.check(steady, "nothing flaps", fault);
+    boolean steady = lasts ? step.isAtLeast(reached) : reached.isAtLeast(step);
+    Invariant.check(steady, "nothing flaps", process.verdict());
     Invariant.check(step != Step.DRAIN || !process.isLeader(), "no degraded member leads", fault);
     reached = step;
   }

@@ -10,22 +10,25 @@ enum GrayFault {
   HEARS_NOBODY(Rule.SERVED_IN_10_SECONDS),
   HEARD_BY_NOBODY(Rule.SERVED_IN_10_SECONDS),
   CUT_FROM_LEADER(Rule.SERVED_IN_10_SECONDS),
-  SLOW_DISK(Rule.SERVED_IN_30_SECONDS),
-  STALLED_DISK(Rule.SERVED_IN_30_SECONDS),
-  STALLED_APPLY(Rule.SERVED_IN_30_SECONDS),
-  STARVED_CPU(Rule.SERVED_IN_30_SECONDS),
-  SLOW_LINKS(Rule.SERVED_IN_30_SECONDS),
-  LOSSY_LINKS(Rule.SERVED_IN_30_SECONDS),
-  LOSSY_OUTBOUND(Rule.SERVED_IN_30_SECONDS),
-  LOSSY_TO_LEADER(Rule.SERVED_IN_30_SECONDS),
+  STALLED_DISK(Rule.SERVED_IN_20_SECONDS),
+  STALLED_APPLY(Rule.SERVED_IN_20_SECONDS),
+  GETS_NO_ENTRIES(Rule.SERVED_IN_20_SECONDS),
+  SENDS_NO_ENTRIES(Rule.SERVED_IN_20_SECONDS),
+  SLOW_DISK(Rule.HANDS_OVER),
+  STARVED_CPU(Rule.HANDS_OVER),
+  SLOW_LINKS(Rule.HANDS_OVER),
+  LOSSY_LINKS(Rule.STAYS_READY),
+  LOSSY_OUTBOUND(Rule.STAYS_READY),
+  LOSSY_TO_LEADER(Rule.STAYS_READY),
+  ALL_LINKS_LOSSY(Rule.STAYS_READY),
+  MOVES_AWAY(Rule.STAYS_READY),
+  ALL_APPLY_STALLED(Rule.NO_STEP),
   ALL_DISKS_SLOW(Rule.NO_STEP),
   ALL_DISKS_STALLED(Rule.NO_STEP),
   ALL_STARVED(Rule.NO_STEP),
-  ALL_LINKS_LOSSY(Rule.NO_STEP),
   QUORUM_LOST(Rule.NO_STEP),
   SLOW_BUT_NEEDED(Rule.NO_STEP),
   SLOW_AMONG_OLD_VERSIONS(Rule.NO_STEP),
-  BUSY(Rule.NO_STEP),
   FAR_AWAY(Rule.NO_STEP),
   ONE_PAUSE(Rule.NO_STEP),
   RESTART(Rule.NO_STEP),
@@ -38,8 +41,16 @@ enum GrayFault {
   /// What must hold while the fault lasts.
   enum Rule {
     SERVED_IN_10_SECONDS,
-    SERVED_IN_30_SECONDS,
-    NO_STEP
+    SERVED_IN_20_SECONDS,
+    /// The victim keeps its clients, and does not lead.
+    HANDS_OVER,
+    /// Every member keeps its clients, and takes new ones.
+    STAYS_READY,
+    NO_STEP;
+
+    boolean drains() {
+      return this == SERVED_IN_10_SECONDS || this == SERVED_IN_20_SECONDS;
+    }
   }
 
   final Rule rule;
@@ -56,7 +67,7 @@ enum GrayFault {
 
   /// Whether the victim can serve no read while the others can.
   boolean makesStuck() {
-    return rule == Rule.SERVED_IN_10_SECONDS || this == STALLED_DISK || this == STALLED_APPLY;
+    return rule.drains() && this != SENDS_NO_ENTRIES;
   }
 
   /// The seed that tells this story in a round.

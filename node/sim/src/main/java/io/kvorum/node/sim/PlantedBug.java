@@ -43,9 +43,6 @@ public enum PlantedBug {
   /// A commit that waited goes to all followers, also to those that lack the entries.
   TELLS_ALL_OF_HELD_COMMIT,
 
-  /// A sync is measured when it ends, so one that hangs is never seen.
-  TIMES_ONLY_FINISHED_SYNCS,
-
   /// A witness vouches for any peer that runs, with or without a quorum.
   WITNESS_NEEDS_NO_QUORUM,
 

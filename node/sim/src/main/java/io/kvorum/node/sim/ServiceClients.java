@@ -1,5 +1,6 @@
 package io.kvorum.node.sim;
 
+import io.kvorum.node.core.health.DrainAction;
 import io.kvorum.node.core.health.Verdict.Step;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.raft.MemberId;
@@ -10,7 +11,7 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /// Clients that know only a Service, one on each member at first. Each stays with its member until
-/// that drains it.
+/// that drains it, and has a Lock call waiting there.
 final class ServiceClients {
   /// How long the kubelet's probe and the Service take to drop an unready member.
   private static final int DROP_DELAY = 3_500;
@@ -19,10 +20,12 @@ final class ServiceClients {
   private static final int NORMAL_DELAY = 100;
 
   private static final int CALL_TICKS = 10;
+  private static final int LOCK_TTL = 10_000;
 
   private final Simulation simulation;
   private final RandomGenerator random;
   private final List<SimulatedMachine> connections;
+  private final List<SimulatedMachine> lockCalls;
   private final Map<Integer, ClientOperation> lastWrites = new TreeMap<>();
   private final Map<MemberId, Long> lastReady = new TreeMap<>();
   private long ticks;
@@ -39,6 +42,8 @@ final class ServiceClients {
     this.simulation = simulation;
     this.random = random;
     this.connections = new ArrayList<>(simulation.machines());
+    this.lockCalls = new ArrayList<>(connections);
+    connections.forEach(member -> member.onDrain = action -> follow(member, action));
   }
 
   void tick(Mode mode) {
@@ -50,10 +55,21 @@ final class ServiceClients {
     }
     for (int client = 0; client < connections.size(); client++) {
       SimulatedProcess member = connections.get(client).process();
-      if (member != null && member.verdict().step() == Step.DRAIN) {
-        reconnect(client);
-      } else if (member != null && mode != Mode.IDLE && ticks % CALL_TICKS == client) {
+      if (member != null && mode != Mode.IDLE && ticks % CALL_TICKS == client) {
         call(client, member, mode);
+      }
+    }
+  }
+
+  private void follow(SimulatedMachine member, DrainAction action) {
+    for (int client = 0; client < connections.size(); client++) {
+      if (action instanceof DrainAction.GoAway && connections.get(client) == member) {
+        reconnect(client);
+      } else if (action instanceof DrainAction.EndLockCalls(long maxTtl)
+          && LOCK_TTL <= maxTtl
+          && lockCalls.get(client) == member) {
+        Invariant.check(connections.get(client) != member, "GOAWAY precedes the end of a call");
+        lockCalls.set(client, connections.get(client));
       }
     }
   }
@@ -81,6 +97,7 @@ final class ServiceClients {
         simulation.clients.put(member, client % SimulationPlan.KEYS, ++lastValue);
     lastWrites.put(client, write);
     if (mode == Mode.DEMANDING) {
+      Invariant.check(lockCalls.equals(connections), "no Lock call is left behind");
       simulation.schedule.in(
           NORMAL_DELAY,
           () ->

@@ -49,8 +49,7 @@ final class SimulatedLogStage {
   }
 
   long syncMillis() {
-    boolean running = busy && process.simulation.bug != PlantedBug.TIMES_ONLY_FINISHED_SYNCS;
-    return Math.max(lastSyncMillis, running ? process.simulation.schedule.now() - busySince : 0);
+    return Math.max(lastSyncMillis, busy ? process.simulation.schedule.now() - busySince : 0);
   }
 
   void accept(LogWork work) {
@@ -89,10 +88,6 @@ final class SimulatedLogStage {
       }
       switch (waiting.removeFirst()) {
         case LogWork.Persist persist -> persist(persist);
-        case LogWork.Probe _ -> {
-          log.touch();
-          log.sync();
-        }
         case LogWork.Cut(long index) -> log.compactTo(Math.min(index, log.lastIndex()));
       }
     }

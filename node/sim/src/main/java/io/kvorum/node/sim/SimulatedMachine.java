@@ -1,5 +1,8 @@
 package io.kvorum.node.sim;
 
+import java.util.ArrayList;
+import java.util.function.Consumer;
+import io.kvorum.node.core.health.DrainAction;
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.fakes.SimulatedDisk;
 import io.kvorum.node.core.kv.apply.ApplyBounds;
@@ -39,8 +42,10 @@ final class SimulatedMachine {
   /// What each sync takes in addition.
   int syncDelay;
 
-  /// The CPU that the process uses.
-  int millicores = 1_000;
+  /// The peers that get only its small messages.
+  final List<MemberId> losesEntriesTo = new ArrayList<>();
+
+  Consumer<DrainAction> onDrain = _ -> {};
 
   /// How far the clock of the health readings has jumped.
   long clockJump;

@@ -1,5 +1,6 @@
 package io.kvorum.node.sim;
 
+import io.kvorum.node.core.health.DrainAction;
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.health.Readings;
 import io.kvorum.node.core.health.Report;
@@ -100,7 +101,6 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   private long leadingTerm;
   private final long startedAt;
   private Verdict verdict = Verdict.HEALTHY;
-  private long cpuMillis;
 
   /// A snapshot that another member reads from this one.
   private static final class Fetch {
@@ -318,10 +318,10 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
           scheduleTick();
           post(replica -> {
             gaps.ticked(nanos());
-            replica.tick();
             if (machine.assessesHealth) {
               replica.assessHealth(readings(due));
             }
+            replica.tick();
           });
           checkConnections();
           if (ticks % HOUSEKEEPING_TICKS == 0) {
@@ -332,9 +332,8 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
 
   private Readings readings(long due) {
     long late = simulation.schedule.now() - due;
-    cpuMillis += (tickUnits + late) * machine.millicores / 1_000;
     return new Readings(
-        uptimeMillis(), late, cpuMillis, logStage.syncs(), logStage.syncMillis(), 0);
+        uptimeMillis(), late, logStage.syncMillis(), false);
   }
 
   private long uptimeMillis() {
@@ -485,6 +484,12 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
         && granted) {
       simulation.oracle.voted(machine.id, term, to);
     }
+    boolean hasEntries =
+        message instanceof PeerMessage.Forward
+            || message instanceof PeerMessage.Consensus(Message.Append _);
+    if (hasEntries && machine.losesEntriesTo.contains(to)) {
+      return;
+    }
     simulation.network.send(
         machine.id, to, () -> simulation.deliver(machine.id, to, message), () -> unreachable(to));
   }
@@ -610,6 +615,14 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   public void healthChanged(Verdict now) {
     simulation.timeline.add(machine.id, "finds itself", now);
     verdict = now;
+  }
+
+  @Override
+  public void drain(DrainAction action) {
+    machine.onDrain.accept(action);
+    if (action instanceof DrainAction.EndCalls) {
+      post(Replica::timeOutAll);
+    }
   }
 
   @Override

@@ -49,8 +49,9 @@ class SimulationTest {
   @EnumSource
   @Tag("slow")
   void halfAliveMember_losesItsClientsOnlyToAHealthyMajority(GrayFault fault) {
-    Simulation.run(fault.seed(0), PlantedBug.NONE);
-    Simulation.run(fault.seed(1), PlantedBug.NONE);
+    for (int round = 0; round < Integer.getInteger("rounds", 2); round++) {
+      Simulation.run(fault.seed(round), PlantedBug.NONE);
+    }
   }
 
   /// A simulation in which nothing happens finds nothing. Averages need many seeds, so their number

@@ -1,176 +1,174 @@
 package io.kvorum.node.core.health;
 
 import io.kvorum.node.core.health.Verdict.Step;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
-/// When a member takes the next step, and when it counts as recovered.
+/// Decides when a symptom is confirmed or over, and times the steps and actions that follow.
+///
+/// Whatever could harm a client is counted in ticks, because a pause of the process proves nothing.
 final class Escalation {
-  /// A partition must last this long. After an election or a pause, a peer's report may arrive just
+  /// A symptom must last this long. After an election or a pause, a peer's report may arrive just
   /// before the leader's first message.
-  private static final long CONFIRM_PARTITION_MILLIS = 1_000;
+  private static final long CONFIRM_MILLIS = 1_000;
 
-  /// A slowdown must last this long. That is time to measure an idle disk again.
-  private static final long CONFIRM_SLOWDOWN_MILLIS = 3_000;
+  /// A symptom must be over for this long. Each relapse doubles it, because a member may look well
+  /// only while it has no clients.
+  private static final long RECOVER_MILLIS = 3_000;
 
-  /// The time to see whether giving up the leadership was enough.
-  private static final long HAND_OVER_MILLIS = 3_000;
+  private static final int MAX_DOUBLINGS = 4;
+
+  /// A symptom that returns after this long is not a relapse.
+  private static final long RELAPSE_MILLIS = 600_000;
 
   /// How long a member is unready before it drains its clients. The kubelet's probe and the Service
-  /// must drop it in this time, or the clients come back.
+  /// must drop it in this time, or the clients come back. It takes half as long if probes have
+  /// already waited for a witness.
   private static final long UNREADY_MILLIS = 4_000;
 
-  /// A probe that waited fails with the verdict, the overdue one next, and a third within a second.
-  /// The Service gets another second.
-  private static final long PROBE_MILLIS = 2_000;
-
-  private static final long FIRST_ROUND_MILLIS = 2_000;
-
-  /// How long a partition must be over. Each relapse doubles it.
-  private static final long RECONNECTED_MILLIS = 3_000;
-
-  /// How long a slowdown must be over. Each relapse makes it four times as long, because a member
-  /// may look well only while it has no clients.
-  private static final long RECOVERED_MILLIS = 10_000;
-
-  /// How long a lossy link may be silent: its connection times out, and so does the next.
-  private static final long GAP_MILLIS = 15_000;
-
-  private static final int MAX_RELAPSES = 3;
-
-  /// After this long in good health, becoming degraded is not a relapse.
-  private static final long RELAPSE_MILLIS = 600_000;
+  /// A client must have read the GOAWAY before its call ends, or it repeats the call here.
+  private static final long GOAWAY_MILLIS = 200;
 
   /// Clients get this long to leave a member that makes no progress, before they lose their leases.
   private static final long STUCK_MILLIS = 60_000;
 
-  private Step step = Step.HEALTHY;
-  private Optional<Evidence> evidence = Optional.empty();
-  private long stepMillis;
-  private long noFindingMillis;
-  private long symptomMillis;
-  private int relapses;
-  private int round;
+  private final long tickMillis;
+  private final Map<Symptom, Course> courses = new EnumMap<>(Symptom.class);
+  private long nowMillis;
   private boolean wantsWitness;
 
-  /// When the member last passed its probes. They wait while it waits for a witness.
+  /// When the member last passed its readiness probes.
   private long readyMillis;
 
-  /// A lossy link holds up the reports that prove it. So its findings may have gaps.
-  private long gapUntilMillis;
+  private @Nullable Drain drain;
 
-  /// How long the member has been at `DRAIN` without progress.
-  private long standstillMillis;
+  /// The course of one symptom.
+  private static final class Course {
+    /// Null unless the symptom is confirmed and not over.
+    @Nullable Evidence evidence;
 
-  /// Precedes each move.
-  void setWantsWitness(long nowMillis, boolean wanted) {
-    if (!wantsWitness && !step.isAtLeast(Step.UNREADY)) {
-      readyMillis = nowMillis;
+    long shownForMillis;
+    long seenMillis = Health.NEVER;
+    int relapses;
+  }
+
+  /// Lasts from a failure's confirmation to its end. Clients come back until their load balancer has
+  /// dropped the member, so it has rounds, with pauses that double.
+  private static final class Drain {
+    long failingSinceMillis;
+    long roundDueMillis;
+    long endDueMillis = Long.MAX_VALUE;
+    int rounds;
+    long standstillMillis;
+  }
+
+  Escalation(long tickMillis) {
+    this.tickMillis = tickMillis;
+    for (Symptom symptom : Symptom.values()) {
+      courses.put(symptom, new Course());
+    }
+  }
+
+  /// Begins a tick. Then each symptom is observed or cleared, and [#act] ends the tick.
+  void begin(long now, boolean wanted) {
+    nowMillis = now;
+    if (!wantsWitness && step().isReady()) {
+      readyMillis = now;
     }
     wantsWitness = wanted;
   }
 
-  /// Moves a healthy member.
-  void maybeEnter(long nowMillis, Optional<Evidence> finding) {
-    if (finding.isPresent() && finding.get().symptom() == Symptom.LOSSY_LINK) {
-      gapUntilMillis = nowMillis + CONFIRM_SLOWDOWN_MILLIS;
+  /// @param finding null unless the symptom shows clearly
+  /// @param lingers whether it still shows, if only weakly
+  void observe(Symptom symptom, @Nullable Evidence finding, boolean lingers) {
+    Course course = courses.get(symptom);
+    course.shownForMillis = finding == null ? 0 : course.shownForMillis + tickMillis;
+    if (course.evidence == null && course.shownForMillis >= CONFIRM_MILLIS) {
+      course.relapses = nowMillis - course.seenMillis < RELAPSE_MILLIS ? course.relapses + 1 : 0;
+      course.evidence = finding;
     }
-    if (finding.isEmpty()) {
-      noFindingMillis = nowMillis < gapUntilMillis ? noFindingMillis : nowMillis;
-    } else if (nowMillis - noFindingMillis >= confirmationMillis(finding.get())) {
-      relapses = nowMillis - stepMillis < RELAPSE_MILLIS ? relapses : 0;
-      evidence = finding;
-      symptomMillis = nowMillis;
-      take(isPartitioned() ? Step.UNREADY : Step.TRANSFER_LEADERSHIP, nowMillis);
+    if (course.evidence != null && (finding != null || lingers)) {
+      course.seenMillis = nowMillis;
+    } else if (nowMillis - course.seenMillis >= doubled(RECOVER_MILLIS, course.relapses)) {
+      course.evidence = null;
     }
   }
 
-  private static long confirmationMillis(Evidence finding) {
-    return finding.symptom() == Symptom.PARTITIONED
-        ? CONFIRM_PARTITION_MILLIS
-        : CONFIRM_SLOWDOWN_MILLIS;
+  /// Ends a symptom at once, because the others need this member.
+  void clear(Symptom symptom) {
+    Course course = courses.get(symptom);
+    course.evidence = null;
+    course.shownForMillis = 0;
   }
 
-  /// Moves a degraded member. Every further step needs a finding of its own.
+  /// Returns what is due. A round needs a failure that still shows.
   ///
-  /// @param lingers whether the symptom of the evidence still shows, if only weakly
-  void move(long nowMillis, Optional<Evidence> finding, boolean lingers) {
-    if (lingers || finding.isPresent()) {
-      symptomMillis = nowMillis;
+  /// @param progressed whether the member has applied an entry since the last tick
+  List<DrainAction> act(boolean progressed) {
+    Evidence worst = evidence().orElse(null);
+    if (worst == null || !worst.symptom().drains()) {
+      drain = null;
+      return List.of();
     }
-    boolean isDue = nowMillis >= dueMillis();
-    if (finding.isPresent() && step != Step.DRAIN && isDue) {
-      adopt(finding.get());
-      take(step == Step.TRANSFER_LEADERSHIP ? Step.UNREADY : Step.DRAIN, nowMillis);
-    } else if (finding.isPresent() && !lingers) {
-      adopt(finding.get());
-    } else if (nowMillis - symptomMillis >= recoveryMillis()) {
-      relapses = Math.min(relapses + 1, MAX_RELAPSES);
-      leave(nowMillis);
-    } else if (step == Step.DRAIN && round < Verdict.LAST_ROUND && isDue) {
-      take(Step.DRAIN, nowMillis);
+    if (drain == null) {
+      drain = new Drain();
+      drain.failingSinceMillis = nowMillis - worst.millis();
+      drain.roundDueMillis = Math.max(nowMillis + UNREADY_MILLIS / 2, readyMillis + UNREADY_MILLIS);
     }
+    boolean fails = failsNow();
+    boolean standsStill = fails && drain.rounds > 0 && !progressed;
+    drain.standstillMillis = standsStill ? drain.standstillMillis + tickMillis : 0;
+    return fails ? due(drain) : List.of();
   }
 
-  /// When the next step or round may follow.
-  private long dueMillis() {
-    return switch (step) {
-      case HEALTHY, TRANSFER_LEADERSHIP -> stepMillis + HAND_OVER_MILLIS;
-      case UNREADY -> Math.max(stepMillis + PROBE_MILLIS, readyMillis + UNREADY_MILLIS);
-      case DRAIN -> stepMillis + (FIRST_ROUND_MILLIS << (round - 1));
-    };
+  private boolean failsNow() {
+    return courses.entrySet().stream()
+        .anyMatch(each -> each.getKey().drains() && each.getValue().shownForMillis >= CONFIRM_MILLIS);
   }
 
-  /// A gap is part of a lossy link. As a partition, its end would count as a recovery.
-  private void adopt(Evidence finding) {
-    boolean isGap = finding.symptom() == Symptom.PARTITIONED && finding.ownMillis() < GAP_MILLIS;
-    if (!isGap || evidence.orElseThrow().symptom() != Symptom.LOSSY_LINK) {
-      evidence = Optional.of(finding);
+  private List<DrainAction> due(Drain running) {
+    var actions = new ArrayList<DrainAction>();
+    if (nowMillis >= running.endDueMillis) {
+      running.endDueMillis = Long.MAX_VALUE;
+      actions.add(new DrainAction.EndCalls());
+    } else if (nowMillis >= running.roundDueMillis) {
+      running.roundDueMillis = nowMillis + doubled(UNREADY_MILLIS / 2, running.rounds++);
+      running.endDueMillis = nowMillis + GOAWAY_MILLIS;
+      actions.add(new DrainAction.GoAway());
     }
+    if (running.rounds > 0 && running.endDueMillis == Long.MAX_VALUE) {
+      // Stock clients renew after a third of the TTL, so two thirds were left at least.
+      long failing = nowMillis - running.failingSinceMillis;
+      actions.add(
+          new DrainAction.EndLockCalls(failing < STUCK_MILLIS ? failing * 3 / 2 : Long.MAX_VALUE));
+    }
+    return actions;
   }
 
-  private long recoveryMillis() {
-    return isPartitioned() ? RECONNECTED_MILLIS << relapses : RECOVERED_MILLIS << (2 * relapses);
+  private static long doubled(long millis, int times) {
+    return millis << Math.min(times, MAX_DOUBLINGS);
   }
 
-  private boolean isPartitioned() {
-    return evidence.orElseThrow().symptom() == Symptom.PARTITIONED;
+  Verdict verdict() {
+    boolean stuck = drain != null && drain.standstillMillis >= STUCK_MILLIS;
+    return new Verdict(step(), evidence(), wantsWitness, stuck);
   }
 
-  void leave(long nowMillis) {
-    evidence = Optional.empty();
-    noFindingMillis = nowMillis;
-    take(Step.HEALTHY, nowMillis);
+  Step step() {
+    return drain != null && drain.rounds == 0
+        ? Step.UNREADY
+        : evidence().map(worst -> worst.symptom().lastStep).orElse(Step.HEALTHY);
   }
 
-  /// The process did not run for this long, so the time confirms nothing.
-  void paused(long millis) {
-    noFindingMillis += millis;
-  }
-
-  private void take(Step next, long nowMillis) {
-    step = next;
-    round = next == Step.DRAIN ? round + 1 : 0;
-    stepMillis = nowMillis;
-  }
-
-  /// Follows each move. It counts ticks, because a pause of the process proves nothing.
-  void countStandstill(long tickMillis, boolean progressed) {
-    standstillMillis = step == Step.DRAIN && !progressed ? standstillMillis + tickMillis : 0;
-  }
-
-  long standstillMillis() {
-    return standstillMillis;
-  }
-
-  /// @param stallTimeoutMillis how long a slow member may stand still before it ends calls
-  Verdict verdict(long stallTimeoutMillis) {
-    boolean mayEndCalls =
-        step == Step.DRAIN && (isPartitioned() || standstillMillis >= stallTimeoutMillis);
-    return new Verdict(
-        step, evidence, wantsWitness, round, mayEndCalls, standstillMillis >= STUCK_MILLIS);
-  }
-
-  Optional<Evidence> evidence() {
-    return evidence;
+  private Optional<Evidence> evidence() {
+    Evidence worst = null;
+    for (Course course : courses.values()) {
+      worst = course.evidence == null ? worst : course.evidence;
+    }
+    return Optional.ofNullable(worst);
   }
 }

@@ -1,21 +1,22 @@
 package io.kvorum.node.core.health;
 
-/// What a member tells one peer about its health.
+/// What a voter tells one peer about its health, once a period. All times are milliseconds.
 ///
-/// @param degraded whether the sender is escalating
-/// @param alert whether it doubts a link, and asks for frequent reports
-/// @param healthyVoters the voters that it hears and that are not degraded: with itself, without
-///   the receiver. 0 while it is starting
-/// @param delays its delays in its worse periods
-/// @param syncMillis its latest sync
-/// @param peakMillicores the most CPU that it has ever got in a period
+/// @param readyVoters the voters that it hears and that are ready: with itself, without the
+///   receiver. 0 while it is starting
+/// @param cutOff how long it has had no contact with a leader
+/// @param applied its applied index
+/// @param delay its longest delay, in its worse periods
+/// @param waiting how long its calls wait now
+/// @param probed whether a probe has just measured that
 public record Report(
-    boolean degraded,
-    boolean alert,
-    int healthyVoters,
-    Delays delays,
-    long syncMillis,
-    long peakMillicores,
+    Verdict.Step step,
+    int readyVoters,
+    long cutOff,
+    long applied,
+    long delay,
+    long waiting,
+    boolean probed,
     Echo echo) {
 
   /// A time on the clock of one process. Only that process can compare it with another.
@@ -25,6 +26,5 @@ public record Report(
   ///
   /// @param received the stamp of the receiver's last report that arrived
   /// @param heldMillis how long ago it arrived
-  /// @param delayMillis the delay that the sender saw on this link in its last period
-  public record Echo(Stamp sent, Stamp received, long heldMillis, long delayMillis) {}
+  public record Echo(Stamp sent, Stamp received, long heldMillis) {}
 }

@@ -1,15 +1,27 @@
 package io.kvorum.node.core.health;
 
-/// A kind of gray failure.
+import io.kvorum.node.core.health.Verdict.Step;
+
+/// How a member is worse than its peers, from mild to severe.
 public enum Symptom {
-  /// The member and the majority do not hear each other, in one direction or both.
-  PARTITIONED,
-  /// The event loop runs late.
-  STARVED_CPU,
-  /// Syncs of the log are slow, or one hangs.
-  SLOW_DISK,
-  /// Committed entries wait, and the state machine makes no progress.
-  STALLED_APPLY,
-  /// Messages to and from the peers are held up, as when TCP resends lost packets.
-  LOSSY_LINK
+  /// It serves, but late. Load or distance may be the cause, so it stays ready.
+  SLOW(Step.TRANSFER_LEADERSHIP),
+  /// It serves, but syncs the same entries much more slowly than its peers.
+  SLOW_DISK(Step.UNREADY),
+  /// Its calls fail, for any reason.
+  FAILING(Step.DRAIN),
+  /// It has stopped writing, because its disk is full.
+  NO_ROOM(Step.DRAIN),
+  /// It and the majority do not hear each other, in one direction or both.
+  PARTITIONED(Step.DRAIN);
+
+  final Step lastStep;
+
+  Symptom(Step lastStep) {
+    this.lastStep = lastStep;
+  }
+
+  boolean drains() {
+    return lastStep == Step.DRAIN;
+  }
 }

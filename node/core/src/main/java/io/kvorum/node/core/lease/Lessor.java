@@ -457,6 +457,12 @@ public final class Lessor {
         : Optional.of(new Left(secondsLeft(clock, nowNanos), clock.ttlSeconds()));
   }
 
+  /// The granted TTL in seconds, also on a follower; 0 if there is no such lease.
+  public long ttlSeconds(long id) {
+    LeaseClock clock = clocks.get(id);
+    return clock == null ? 0 : clock.ttlSeconds();
+  }
+
   /// The ids of all leases, earliest deadline first.
   public List<Long> ids() {
     return sortedBy(LeaseClock::deadlineNanos).stream().map(LeaseClock::id).toList();

@@ -205,11 +205,6 @@ public final class Log implements LogView, AutoCloseable {
     }
   }
 
-  /// Makes the next `sync` write a record, even if nothing is appended.
-  public void touch() {
-    append(List.of(), hardState);
-  }
-
   private void beginBatch() {
     if (!batch.isOpen()) {
       synchronized (monitor) {

@@ -374,7 +374,7 @@ public final class Raft {
     degraded = members;
   }
 
-  public boolean isDegraded(MemberId member) {
+  boolean isDegraded(MemberId member) {
     return degraded.contains(member);
   }
 

@@ -22,10 +22,6 @@ final class LeadershipTransfers {
   }
 
   void start(Request.MoveLeadership move, long deadline) {
-    if (raft.isLeader() && raft.isDegraded(move.target())) {
-      answers.answer(move.caller(), new Answer.BadTransferee());
-      return;
-    }
     switch (raft.transferLeadership(move.target())) {
       case TransferOutcome.Started _, TransferOutcome.InProgress _ ->
           moves.add(new Move(move.target(), move.caller(), deadline));

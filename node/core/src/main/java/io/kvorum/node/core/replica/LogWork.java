@@ -16,9 +16,6 @@ public sealed interface LogWork {
       long number, @Nullable Snapshot snapshot, @Nullable HardState hardState, List<Entry> entries)
       implements LogWork {}
 
-  /// Syncs an empty record, to measure an idle disk.
-  record Probe() implements LogWork {}
-
   /// Compacts the log up to an index.
   record Cut(long index) implements LogWork {}
 }

@@ -100,6 +100,11 @@ final class Proposals {
     return ownBytes;
   }
 
+  /// How long the oldest of them has waited; 0 if there is none.
+  long oldestTicks(long tick) {
+    return own.isEmpty() ? 0 : tick - own.firstEntry().getValue().arrived;
+  }
+
   void add(Waiting waiting) {
     if (waiting.origin instanceof Origin.Local) {
       own.put(waiting.id, waiting);

@@ -1,5 +1,7 @@
 package io.kvorum.node.core.replica;
 
+import io.kvorum.node.core.kv.model.Command.LeaseCheckpoint.Remaining;
+import java.util.Collections;
 import io.kvorum.node.core.health.Health;
 import io.kvorum.node.core.health.Readings;
 import io.kvorum.node.core.health.Report;
@@ -85,12 +87,6 @@ public final class Replica {
 
   /// Whether the leader's heartbeat, or a reply to its own, has come since the last assessment.
   private boolean inContact;
-
-  /// Whether an entry was applied, or anybody's read was served, since the last assessment.
-  private boolean progressed;
-
-  /// The index of the last snapshot handed to the apply stage.
-  private long restoredIndex;
 
   /// Whether the first election is still to be hastened.
   private boolean shortensElectionTimeout;
@@ -183,8 +179,12 @@ public final class Replica {
   private void propose(Request.Proposal proposal) {
     if (isFull()) {
       answer(proposal.caller(), new Answer.TooManyRequests());
-      return;
+    } else {
+      enqueue(proposal);
     }
+  }
+
+  private void enqueue(Request.Proposal proposal) {
     proposals.add(
         new Waiting(
             proposal.id(),
@@ -312,7 +312,6 @@ public final class Replica {
     if (index > applied) {
       Invariant.check(index <= dispatched, "applied is not ahead of committed", index, dispatched);
       applied = index;
-      progressed = true;
       raft.applied(index);
       answerAll(reads.takeUpTo(applied), new Answer.ReadReady());
     }
@@ -385,8 +384,8 @@ public final class Replica {
     }
   }
 
-  /// A witness has just seen the other members serve with a quorum. Its word counts for
-  /// [Verdict#WITNESS_MILLIS], and only while [Verdict#wantsWitness]. Repeat it until that ends.
+  /// A witness has just seen the other members serve with a quorum. Repeat it while
+  /// [Verdict#wantsWitness].
   public void witnessed() {
     health.witnessed();
   }
@@ -396,12 +395,11 @@ public final class Replica {
     health.receive(from, report, arrivalMillis);
   }
 
-  /// Assesses this member's health. The driver calls it with every tick.
+  /// Assesses this member's health. The driver calls it before every tick.
   public void assessHealth(Readings readings) {
     if (stopped) {
       return;
     }
-    long firstUnapplied = applied >= restoredIndex && applied < dispatched ? applied + 1 : 0;
     Health.Outcome outcome =
         health.tick(
             readings,
@@ -410,23 +408,28 @@ public final class Replica {
                 leadership.leader(),
                 publication.isDone(),
                 inContact,
-                progressed,
-                firstUnapplied));
+                dispatched,
+                applied,
+                proposals.oldestTicks(tick) * config.tickMillis(),
+                proposals.bytes()));
     inContact = false;
-    progressed = false;
     outcome.reports().forEach(outbox::report);
     raft.setDegraded(outcome.degraded());
-    if (outcome.probesDisk()) {
-      stages.log(new LogWork.Probe());
-    }
-    // A read or an entry that already waits is as good a probe.
-    if (outcome.probesRead() && reads.size() == 0 && applied == dispatched) {
-      read(new OwnRequest(OwnRequest.Purpose.PROBE));
-    }
+    outcome.probeBytes().ifPresent(this::probe);
     if (!outcome.verdict().equals(verdict)) {
       verdict = outcome.verdict();
       events.healthChanged(verdict);
     }
+    outcome.actions().forEach(events::drain);
+  }
+
+  /// Proposes a write without effect: checkpoints of the lease 0, which never exists. A full queue
+  /// admits it, because load is no fault.
+  private void probe(int bytes) {
+    var padding = Collections.nCopies(bytes / (2 * Long.BYTES), new Remaining(0, 0));
+    long id = ids.next();
+    byte[] command = CommandCodec.encode(id, new Command.LeaseCheckpoint(padding));
+    enqueue(new Request.Proposal(id, command, 0, new OwnRequest(OwnRequest.Purpose.PROBE)));
   }
 
   /// Advances the clock by one tick.
@@ -641,7 +644,6 @@ public final class Replica {
 
   private void restore(Snapshot snapshot) {
     dispatched = snapshot.position().index();
-    restoredIndex = dispatched;
     dispatchedTerm = snapshot.position().term();
     proposals.onEntriesSkipped();
     stages.apply(new ApplyWork.Restore(snapshot));
@@ -695,7 +697,6 @@ public final class Replica {
   }
 
   private void answer(Caller caller, Answer answer) {
-    progressed |= answer instanceof Answer.ReadReady;
     if (caller instanceof OwnRequest own) {
       ownAnswer(own, answer);
     } else {
@@ -706,7 +707,7 @@ public final class Replica {
   /// Handles the answer to one of the replica's own requests.
   public void ownAnswer(OwnRequest own, Answer answer) {
     switch (own.purpose()) {
-      case PROBE -> {}
+      case PROBE -> health.probeEnded(answer instanceof Answer.Applied);
       case DUTY -> upgradeInProgress = false;
       case PUBLISH -> {
         publication.ended(answer, cluster);

@@ -1,5 +1,6 @@
 package io.kvorum.node.core.replica;
 
+import io.kvorum.node.core.health.DrainAction;
 import io.kvorum.node.core.health.Verdict;
 import io.kvorum.node.core.raft.Leadership;
 
@@ -17,6 +18,9 @@ public interface ReplicaEvents {
   /// The step, its evidence or the wish for a witness changed. A member starts with
   /// [Verdict#HEALTHY]. The replica hands over the leadership itself.
   default void healthChanged(Verdict verdict) {}
+
+  /// This member is failing, and must do this to its clients.
+  default void drain(DrainAction action) {}
 
   /// This member was removed from its cluster.
   void removed();

@@ -1,5 +1,8 @@
 package io.kvorum.node.core.health;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.core.health.Verdict.Step;
@@ -22,7 +25,6 @@ final class HealthTest {
   private final Member third = new Member(3);
   private final List<Member> running = new ArrayList<>(List.of(leader, second, third));
   private Membership membership = Membership.of(List.of(leader.id, second.id, third.id), List.of());
-  private final Map<Long, List<Runnable>> deliveries = new TreeMap<>();
   private long now;
 
   private static final class Member {
@@ -30,14 +32,17 @@ final class HealthTest {
     final Health health;
     Verdict verdict = Verdict.HEALTHY;
     boolean started = true;
-    boolean progresses;
+    boolean applies = true;
+    boolean outOfRoom;
+    long applied;
     long syncMillis = 2;
     long lateMillis;
-    long millicores = 100;
-    long cpuMillis;
-    long bytesPerTick;
-    long bytes;
-    long queueMillis;
+    long writeMillis;
+    long writeBytes;
+    long probeMillis;
+    long probeBegan = -1;
+    final List<Integer> probes = new ArrayList<>();
+    final List<DrainAction> actions = new ArrayList<>();
 
     Member(long id) {
       this.id = new MemberId(id);
@@ -45,11 +50,15 @@ final class HealthTest {
     }
   }
 
-  @Test
-  void slowDisk_isNamedWithItsNumbers() {
-    degrade(third);
-    assertThat(third.verdict.evidence().map(Evidence::describe))
-        .contains("a sync of its log takes 300 ms, against 2 ms on its peers");
+  @ParameterizedTest
+  @ValueSource(ints = {150, 1_500, 4_000})
+  void slowDisk_isReported_andKeepsItsClients(int millis) {
+    third.syncMillis = millis;
+    third.probeMillis = millis;
+    assertThat(secondsUntil(third, Step.DRAIN)).isEqualTo(1_000);
+    assertThat(third.actions).isEmpty();
+    assertThat(third.verdict.degradation().orElseThrow())
+        .startsWith("a sync of its log takes " + millis + " ms");
   }
 
   @Test
@@ -80,82 +89,117 @@ final class HealthTest {
   void degradedMember_servesAgainWhenAPeerIsAsSlow() {
     degrade(third);
     second.syncMillis = 300;
-    assertThat(secondsUntil(third, Step.HEALTHY)).isLessThanOrEqualTo(5);
+    assertThat(secondsUntil(third, Step.HEALTHY)).isLessThan(10);
     assertStaysHealthy(third);
     assertStaysHealthy(second);
   }
 
   @Test
-  void slowdownThatFollowsTheClients_movesThemOnce() {
-    degrade(third);
-    third.syncMillis = 2;
-    second.syncMillis = 300;
-    assertStaysHealthy(second);
-    second.syncMillis = 5_000;
-    assertThat(secondsUntil(second, Step.DRAIN)).as("a stall has no excuse").isLessThan(30);
-  }
-
-  @Test
-  void slowdownSoonAfterAPeers_isExcusedForLongerEachTime() {
-    degrade(third);
-    third.syncMillis = 2;
-    second.syncMillis = 300;
-    assertThat(secondsUntil(second, Step.DRAIN)).isBetween(300, 330);
-    second.syncMillis = 2;
-    secondsUntil(second, Step.HEALTHY);
-    assertStaysHealthy(second);
-
-    degrade(third);
-    third.syncMillis = 2;
-    second.syncMillis = 300;
-    assertThat(secondsUntil(second, Step.DRAIN)).isEqualTo(1_000);
-  }
-
-  @Test
-  void memberAtACpuLimit_isDegradedOnlyIfItsPeersCanGetMore() {
+  void memberThatIsLate_staysReady() {
     third.lateMillis = 90;
     third.syncMillis = 90;
-    assertStaysHealthy(third);
-    leader.millicores = 1_000;
-    second.millicores = 1_000;
-    assertThat(secondsUntil(third, Step.DRAIN)).isLessThan(30);
-    assertThat(third.verdict.evidence().map(Evidence::symptom)).contains(Symptom.STARVED_CPU);
+    assertThat(secondsUntil(third, Step.UNREADY)).isEqualTo(1_000);
+    assertThat(third.verdict.evidence().orElseThrow().description()).endsWith("check its CPU");
   }
 
   @Test
-  void clients_areDrainedAgainForAMinute() {
-    degrade(third);
-    var seconds = new ArrayList<Integer>();
-    for (int passed = 1; passed < 300; passed++) {
-      int round = third.verdict.round();
+  void failingMember_isDrainedToASlowPeer() {
+    second.lateMillis = 90;
+    secondsUntil(second, Step.TRANSFER_LEADERSHIP);
+    hang(third);
+  }
+
+  @Test
+  void healthyMembers_neverProbe() {
+    third.writeMillis = 900;
+    assertStaysHealthy(third);
+    assertThat(running).allMatch(member -> member.probes.isEmpty());
+  }
+
+  @Test
+  void writeThatWaits_isRepeatedAsAProbeOfItsSize() {
+    loseWrites(third);
+    passSecond();
+    third.writeMillis = 0;
+    third.writeBytes = 0;
+    assertThat(secondsUntil(third, Step.DRAIN)).isLessThan(12);
+    assertThat(secondsUntil(third, Step.HEALTHY)).as("without clients").isEqualTo(1_000);
+    assertThat(third.probes).containsOnly(2_000);
+  }
+
+  @Test
+  void oneLostWrite_isNoFailure() {
+    for (int passed = 1; passed <= 7; passed++) {
+      third.writeMillis = 1_000L * passed;
       passSecond();
-      if (third.verdict.round() != round) {
+      assertThat(third.verdict).isEqualTo(Verdict.HEALTHY);
+    }
+  }
+
+  @Test
+  void callsThatIdlePeersWouldFailToo_drainNobody() {
+    running.forEach(member -> member.probeMillis = Long.MAX_VALUE);
+    loseWrites(third);
+    assertStaysHealthy(third);
+  }
+
+  @Test
+  void memberWithoutRoom_isDrainedUnlessAPeerHasNoneEither() {
+    third.outOfRoom = true;
+    assertThat(secondsUntil(third, Step.DRAIN)).isLessThan(10);
+    second.outOfRoom = true;
+    assertThat(secondsUntil(third, Step.HEALTHY)).isLessThan(3);
+    assertStaysHealthy(second);
+  }
+
+  @Test
+  void clients_areDrainedAgainAfterPausesThatDouble() {
+    hang(third);
+    var seconds = new ArrayList<Integer>();
+    for (int passed = 1; passed < 100; passed++) {
+      third.actions.clear();
+      passSecond();
+      if (third.actions.contains(new DrainAction.GoAway())) {
         seconds.add(passed);
       }
     }
-    assertThat(seconds).containsExactly(2, 6, 14, 30, 62);
+    assertThat(seconds).containsExactly(2, 6, 14, 30, 62, 94);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"30, 20", "60, 40", "600, 60"})
+  void lockCall_waitsWhileItsLeaseIsSureToLast(int ttlSeconds, int waitsSeconds) {
+    third.applies = false;
+    while (third.actions.stream()
+        .noneMatch(
+            action -> action instanceof DrainAction.EndLockCalls(long max) && max >= 1_000L * ttlSeconds)) {
+      assertThat(now / 1_000).isLessThanOrEqualTo(waitsSeconds);
+      passSecond();
+    }
+    assertThat(now / 1_000).isGreaterThanOrEqualTo(waitsSeconds);
   }
 
   @Test
-  void linkThatItsOwnTrafficFills_isNotLossy() {
-    assertStaysHealthy(third);
-    third.queueMillis = 200;
-    third.bytesPerTick = 500_000;
-    assertStaysHealthy(third);
-
-    third.bytesPerTick = 10_000;
-    assertThat(secondsUntil(third, Step.DRAIN)).isLessThan(30);
+  void failureThatEndsWhileTheMemberIsUnready_drainsNobody() {
+    third.applies = false;
+    assertThat(secondsUntil(third, Step.UNREADY)).isLessThan(10);
+    passSecond();
+    passSecond();
+    third.applies = true;
+    assertThat(secondsUntil(third, Step.HEALTHY)).isLessThan(30);
+    assertThat(third.actions).isEmpty();
   }
 
   @Test
   void relapses_lengthenTheRecovery() {
     var seconds = new ArrayList<Integer>();
-    for (int i = 0; i < 5; i++) {
-      degrade(third);
-      third.syncMillis = 2;
+    for (int i = 0; i < 6; i++) {
+      third.outOfRoom = true;
+      secondsUntil(third, Step.DRAIN);
+      third.outOfRoom = false;
       seconds.add(secondsUntil(third, Step.HEALTHY));
     }
-    assertThat(seconds).containsExactly(22, 52, 172, 652, 652);
+    assertThat(seconds).containsExactly(3, 6, 12, 24, 48, 48);
   }
 
   @Test
@@ -192,68 +236,8 @@ final class HealthTest {
   }
 
   @Test
-  void secondSymptom_keepsTheStepWhenThePeersGetTheFirst() {
-    leader.millicores = 1_000;
-    second.millicores = 1_000;
-    third.lateMillis = 90;
-    third.syncMillis = 5_000;
-    secondsUntil(third, Step.DRAIN);
-    second.lateMillis = 90;
-    assertThat(secondsUntil(third, Step.HEALTHY)).isEqualTo(1_000);
-  }
-
-  @Test
-  void followerOfALossyLeader_doesNotBlameItselfForAGap() {
-    running.retainAll(List.of(third));
-    var stamp = new Report.Stamp(0, 0);
-    var lossy =
-        new Report(
-            false,
-            true,
-            2,
-            new Delays(0, 0, 0, 0, 250),
-            2,
-            100,
-            new Report.Echo(stamp, stamp, 0, 0));
-    for (int i = 0; i < 10; i++) {
-      third.health.receive(second.id, lossy, now);
-      passSecond();
-      assertThat(third.verdict.step()).isEqualTo(Step.HEALTHY);
-    }
-  }
-
-  @Test
-  void endOfAGapOnALossyLink_isNoRecovery() {
-    var escalation = new Escalation();
-    var lossy = Optional.of(new Evidence(Symptom.LOSSY_LINK, 235, 25));
-    escalation.maybeEnter(3_000, lossy);
-    escalation.move(6_000, lossy, true);
-    escalation.move(10_000, lossy, true);
-    escalation.move(17_000, Optional.of(new Evidence(Symptom.PARTITIONED, 7_000, 0)), false);
-    escalation.move(22_000, Optional.empty(), false);
-    assertThat(escalation.verdict(0).step()).isEqualTo(Step.DRAIN);
-  }
-
-  @Test
-  void degradedMember_isStuckAfterAMinuteOfTicksWithoutProgress() {
-    degrade(third);
-    Seeds.forEach(
-        20,
-        random -> {
-          int ticks = random.nextInt(1_200);
-          for (int still = 0; still < ticks; still++) {
-            third.progresses = still == 0;
-            now += TICK_MILLIS;
-            running.forEach(this::tick);
-            assertThat(third.verdict.stuck()).isEqualTo(still >= 600);
-            assertThat(third.verdict.mayEndCalls()).isEqualTo(still >= 120);
-          }
-        });
-  }
-
-  @Test
-  void pauses_doNotMakeADegradedMemberStuck() {
-    degrade(third);
+  void pauses_doNotMakeAFailingMemberStuck() {
+    hang(third);
     for (int i = 0; i < 120; i++) {
       now += 1_000;
       running.forEach(this::tick);
@@ -262,41 +246,41 @@ final class HealthTest {
     assertThat(third.verdict.stuck()).isFalse();
   }
 
-  @Test
-  void stuckMember_renewsAgainWhenAPeerIsAsSlow() {
-    degrade(third);
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void stuckMember_renewsAgainWhenTheOthersNeedIt(boolean losesQuorum) {
+    hang(third);
     assertStaysHealthy(second);
     assertThat(third.verdict.stuck()).isTrue();
-    second.syncMillis = 300;
-    secondsUntil(third, Step.HEALTHY);
+    second.applies = false;
+    running.removeIf(member -> losesQuorum && member != third);
+    assertThat(secondsUntil(third, Step.HEALTHY)).isLessThan(12);
     assertThat(third.verdict.stuck()).isFalse();
   }
 
   @Test
   void slowMember_endsNoCallsWhenTheQuorumIsLost() {
-    third.progresses = true;
     degrade(third);
-    third.progresses = false;
+    loseWrites(third);
     running.retainAll(List.of(third));
-    for (int i = 0; i < 900; i++) {
-      now += TICK_MILLIS;
-      tick(third);
-      assertThat(third.verdict.mayEndCalls()).isFalse();
-    }
-  }
-
-  @Test
-  void stuckMember_renewsAgainWhenTheQuorumIsLost() {
-    degrade(third);
-    assertStaysHealthy(second);
-    running.retainAll(List.of(third));
-    assertThat(secondsUntil(third, Step.HEALTHY)).isLessThan(12);
-    assertThat(third.verdict.stuck()).isFalse();
+    assertThat(secondsUntil(third, Step.DRAIN)).isEqualTo(1_000);
+    assertThat(third.actions).isEmpty();
   }
 
   private void degrade(Member member) {
     member.syncMillis = 300;
-    assertThat(secondsUntil(member, Step.DRAIN)).isLessThan(20);
+    assertThat(secondsUntil(member, Step.UNREADY)).isLessThan(15);
+  }
+
+  private void hang(Member member) {
+    member.applies = false;
+    assertThat(secondsUntil(member, Step.DRAIN)).isLessThan(15);
+  }
+
+  private static void loseWrites(Member member) {
+    member.writeMillis = 1_000;
+    member.writeBytes = 2_000;
+    member.probeMillis = Long.MAX_VALUE;
   }
 
   private void assertStaysHealthy(Member member) {
@@ -322,28 +306,34 @@ final class HealthTest {
   }
 
   private void tick(Member member) {
-    member.cpuMillis += member.millicores * TICK_MILLIS / 1_000;
-    member.bytes += member.bytesPerTick;
+    member.applied = member.applies ? now : member.applied;
+    if (member.probeBegan >= 0 && now - member.probeBegan >= Math.min(member.probeMillis, 7_000)) {
+      member.probeBegan = -1;
+      member.health.probeEnded(member.applies && member.probeMillis < 7_000);
+    }
     Health.Outcome outcome =
         member.health.tick(
-            new Readings(
-                now, member.lateMillis, member.cpuMillis, now, member.syncMillis, member.bytes),
+            new Readings(now, member.lateMillis, member.syncMillis, member.outOfRoom),
             new Health.Situation(
                 membership,
                 leader.id,
                 member.started,
                 running.contains(leader),
-                member.progresses,
-                0));
+                now,
+                member.applied,
+                member.writeMillis,
+                member.writeBytes));
     member.verdict = outcome.verdict();
+    member.actions.addAll(outcome.actions());
+    if (outcome.probeBytes().isPresent()) {
+      member.probes.add(outcome.probeBytes().getAsInt());
+      member.probeBegan = now;
+    }
     for (Member peer : running) {
       Report report = outcome.reports().get(peer.id);
       if (report != null) {
-        deliveries
-            .computeIfAbsent(now + member.queueMillis, _ -> new ArrayList<>())
-            .add(() -> peer.health.receive(member.id, report, now));
+        peer.health.receive(member.id, report, now);
       }
     }
-    Optional.ofNullable(deliveries.remove(now)).ifPresent(due -> due.forEach(Runnable::run));
   }
 }

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.api;
 
+import java.util.function.LongPredicate;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.kvorum.node.transport.internals.CurrentExecutor;
@@ -21,15 +22,12 @@ public final class OpenStreams {
   private final Set<Stream> streams = ConcurrentHashMap.newKeySet();
   private volatile boolean stopped;
 
-  /// The hosts with waiting calls, and in how many rounds of sending away they have not come back.
-  private final Map<Object, Integer> absences = new ConcurrentHashMap<>();
-
-  /// @param host null if the client opens the stream again by itself
+  /// @param lease null if the client opens the stream again by itself
   private record Stream(
       EventExecutor eventLoop,
       Consumer<Status> end,
       boolean leaderRequired,
-      @Nullable Object host) {
+      @Nullable Long lease) {
     void end(ApiError reason) {
       eventLoop.execute(() -> end.accept(reason.status()));
     }
@@ -37,10 +35,11 @@ public final class OpenStreams {
 
   /// Registers a new call. Must run on the call's event loop.
   ///
+  /// @param lease the lease with which it waits, or 0
   /// @param end ends the call, on its event loop
   /// @return a callback to run when the call ends
-  public Runnable register(Object host, Consumer<Status> end) {
-    return add(end, host);
+  public Runnable register(long lease, Consumer<Status> end) {
+    return add(end, lease);
   }
 
   /// The same for a stream that clients open again by themselves.
@@ -48,13 +47,13 @@ public final class OpenStreams {
     return add(end, null);
   }
 
-  private Runnable add(Consumer<Status> end, @Nullable Object host) {
+  private Runnable add(Consumer<Status> end, @Nullable Long lease) {
     var stream =
         new Stream(
             CurrentExecutor.orImmediate(),
             end,
             PreconditionInterceptor.LEADER_REQUIRED.get(Context.current()),
-            host);
+            lease);
     streams.add(stream);
     // Read after the add: either stop() sees this call, or this call sees the flag.
     if (stopped) {
@@ -77,24 +76,18 @@ public final class OpenStreams {
     end(_ -> true);
   }
 
-  /// Begins a round of sending away: ends the calls that clients open again by themselves.
-  public void endResumable(boolean isFirstRound) {
-    Set<Object> hosts =
-        streams.stream().map(Stream::host).filter(Objects::nonNull).collect(Collectors.toSet());
-    absences.keySet().retainAll(isFirstRound ? Set.of() : hosts);
-    hosts.forEach(host -> absences.merge(host, 1, Integer::sum));
-    end(stream -> stream.host() == null);
+  /// Ends the calls that clients open again by themselves.
+  public void endResumable() {
+    end(stream -> stream.lease() == null);
   }
 
-  /// A host tries to renew its leases here, so it has found no other member.
-  void cameBack(Object host) {
-    absences.remove(host);
-  }
-
-  /// Ends the calls of the hosts that have stayed away for a whole round. They renew their leases
-  /// elsewhere, so they could get a lock and never learn of it.
-  public void endLeftBehind() {
-    end(stream -> stream.host() != null && absences.getOrDefault(stream.host(), 0) > 1);
+  /// Ends the other calls whose lease matches. A call that is ended again stops cleaning up.
+  public void endWaiting(LongPredicate lease) {
+    for (Stream stream : streams) {
+      if (stream.lease() != null && lease.test(stream.lease())) {
+        stream.end(ApiError.STOPPED);
+      }
+    }
   }
 
   private void end(Predicate<Stream> which) {

@@ -12,7 +12,6 @@ import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.transport.internals.RawMetadata;
-import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.Methods;
 import io.kvorum.node.transport.rpc.StreamRejection;
@@ -37,20 +36,14 @@ public final class PreconditionInterceptor implements ServerInterceptor {
   private static final Metadata.Key<byte[]> API_VERSION = RawMetadata.key("client-api-version");
 
   private final RaftStatus raft;
-  private final ClientMemory memory;
-  private final OpenStreams streams;
   private final LongSupplier leaderForLeases;
   private final BooleanSupplier isStuck;
 
   public PreconditionInterceptor(
       RaftStatus raft,
-      ClientMemory memory,
-      OpenStreams streams,
       LongSupplier leaderForLeases,
       BooleanSupplier isStuck) {
     this.raft = raft;
-    this.memory = memory;
-    this.streams = streams;
     this.leaderForLeases = leaderForLeases;
     this.isStuck = isStuck;
   }
@@ -66,11 +59,8 @@ public final class PreconditionInterceptor implements ServerInterceptor {
       return rejected(call, ApiError.INVALID_CLIENT_API_VERSION);
     }
     boolean renews = method.getFullMethodName().equals(KEEP_ALIVE);
-    if (renews) {
-      streams.cameBack(memory.current().host());
-      if (isStuck.getAsBoolean() && StreamRejection.maybeReject(call, headers)) {
-        return new ServerCall.Listener<>() {};
-      }
+    if (renews && isStuck.getAsBoolean() && StreamRejection.maybeReject(call, headers)) {
+      return new ServerCall.Listener<>() {};
     }
     boolean leaderRequired = "true".equals(headers.get(HAS_LEADER));
     if (!leaderRequired) {

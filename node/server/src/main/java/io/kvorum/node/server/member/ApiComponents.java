@@ -103,9 +103,7 @@ final class ApiComponents {
     var gate =
         new PreconditionInterceptor(
             raft,
-            backend.memory(),
-            local.streams,
-            peers::leaderForLeases,
+peers::leaderForLeases,
             () -> backend.verdict().stuck());
     var keys =
         new KvService(

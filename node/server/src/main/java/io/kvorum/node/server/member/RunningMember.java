@@ -1,5 +1,6 @@
 package io.kvorum.node.server.member;
 
+import io.kvorum.node.core.health.DrainAction;
 import io.kvorum.node.core.health.Verdict;
 import io.kvorum.node.core.raft.Leadership;
 import io.kvorum.node.core.raft.MemberId;
@@ -153,7 +154,7 @@ public final class RunningMember implements Member {
   /// Handles the replica's events, on the Raft loop.
   private final class ReplicaListener implements ReplicaEvents {
     private final HealthEscalation escalation =
-        new HealthEscalation(parts, listeners, config.timing().requestTimeoutMillis());
+        new HealthEscalation(parts, listeners);
     private long leading;
     private MemberId leader = MemberId.NONE;
 
@@ -192,6 +193,11 @@ public final class RunningMember implements Member {
     @Override
     public void healthChanged(Verdict verdict) {
       escalation.follow(verdict);
+    }
+
+    @Override
+    public void drain(DrainAction action) {
+      escalation.perform(action);
     }
 
     @Override

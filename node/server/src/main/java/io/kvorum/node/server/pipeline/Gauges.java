@@ -2,7 +2,6 @@ package io.kvorum.node.server.pipeline;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.kvorum.node.core.health.Readings;
-import io.kvorum.node.transport.limits.Traffic;
 import java.lang.management.ManagementFactory;
 
 /// Measures what a member's health is assessed by. The log stage times its own syncs, so a busy
@@ -12,15 +11,12 @@ public final class Gauges {
   /// at this speed does not count.
   private static final long BYTES_PER_MILLI = 50_000;
 
-  private static final OperatingSystemMXBean SYSTEM =
-      (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
-  private static final long START_NANOS =
-      System.nanoTime() - ManagementFactory.getRuntimeMXBean().getUptime() * 1_000_000;
+  private static final long START_NANOS = System.nanoTime();
 
   private boolean writing;
   private long beganMillis;
   private long batchBytes;
-  private long syncs;
+  private boolean outOfRoom;
   private long lastSyncMillis;
 
   static long nowMillis() {
@@ -41,7 +37,6 @@ public final class Gauges {
   synchronized void synced() {
     if (writing) {
       lastSyncMillis = runningMillis();
-      syncs++;
       writing = false;
     }
   }
@@ -50,18 +45,15 @@ public final class Gauges {
     return writing ? Math.max(0, nowMillis() - beganMillis - batchBytes / BYTES_PER_MILLI) : 0;
   }
 
+  /// Sets whether the member has stopped writing, because its disk is full.
+  public synchronized void setOutOfRoom(boolean isOut) {
+    outOfRoom = isOut;
+  }
+
   /// The readings for a tick that was due at this time.
-  Readings read(long dueMillis) {
-    long cpuMillis = SYSTEM.getProcessCpuTime() / 1_000_000;
-    synchronized (this) {
-      long now = nowMillis();
-      return new Readings(
-          now,
-          Math.max(0, now - dueMillis),
-          cpuMillis,
-          syncs,
-          Math.max(lastSyncMillis, runningMillis()),
-          Traffic.OF_PROCESS.bytes());
-    }
+  synchronized Readings read(long dueMillis) {
+    long now = nowMillis();
+    return new Readings(
+        now, Math.max(0, now - dueMillis), Math.max(lastSyncMillis, runningMillis()), outOfRoom);
   }
 }

@@ -80,7 +80,6 @@ public final class LogStage {
     long lastNumber = 0;
     int entries = 0;
     long bytes = 0;
-    boolean probes = false;
     for (LogWork work : batch) {
       switch (work) {
         case LogWork.Persist persist -> {
@@ -89,18 +88,11 @@ public final class LogStage {
           entries += persist.entries().size();
           bytes += Entry.sizeOf(persist.entries());
         }
-        case LogWork.Probe _ -> {
-          probes = true;
-          gauges.writing(0);
-          log.touch();
-        }
         case LogWork.Cut(long index) -> log.compactTo(Math.min(index, log.lastIndex()));
       }
     }
-    if (lastNumber > 0 || probes) {
-      sync(entries, bytes);
-    }
     if (lastNumber > 0) {
+      sync(entries, bytes);
       onSynced.accept(lastNumber);
     }
     return true;

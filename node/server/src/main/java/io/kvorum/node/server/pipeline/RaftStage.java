@@ -157,8 +157,8 @@ public final class RaftStage {
           if (!failed.get()) {
             scheduleTick(with);
             gaps.ticked(System.nanoTime());
-            inputs.add(Replica::tick);
             inputs.add(replica -> replica.assessHealth(with.gauges().read(dueMillis)));
+            inputs.add(Replica::tick);
             run();
             with.ticked().run();
           }

@@ -8,22 +8,16 @@ import org.junit.jupiter.api.Test;
 
 final class OpenStreamsTest {
   @Test
-  void waitingCall_endsWhenItsHostHasStayedAwayForARound() {
+  void waitingCall_endsByItsLease() {
     var streams = new OpenStreams();
-    var ended = new ArrayList<String>();
-    for (String host : List.of("leaves", "stays")) {
-      var _ = streams.register(host, _ -> ended.add(host));
-    }
-    for (int degradation = 0; degradation < 2; degradation++) {
-      streams.endResumable(true);
-      streams.endLeftBehind();
-      assertThat(ended).isEmpty();
+    var ended = new ArrayList<Long>();
+    for (long lease : List.of(1L, 2L)) {
+      var _ = streams.register(lease, _ -> ended.add(lease));
     }
 
-    streams.cameBack("stays");
-    streams.endResumable(false);
-    streams.endLeftBehind();
+    streams.endResumable();
+    streams.endWaiting(lease -> lease == 2);
 
-    assertThat(ended).containsExactly("leaves");
+    assertThat(ended).containsExactly(2L);
   }
 }

@@ -146,7 +146,6 @@ public final class ClientMemory {
   public void open(Channel channel) {
     var connection = new ConnectionMemory(this, channel);
     channel.attr(ConnectionMemory.OF_CHANNEL).set(connection);
-    channel.pipeline().addFirst(Traffic.OF_PROCESS);
     synchronized (this) {
       connections.add(connection);
     }

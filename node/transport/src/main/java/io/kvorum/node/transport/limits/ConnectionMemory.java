@@ -115,15 +115,10 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     share = unproven;
   }
 
-  /// Equal for all connections from one IP address.
-  public Object host() {
-    return unproven.owner();
-  }
-
   /// Whom the [HeapBreaker] blames: the proven tenant or user, else the address.
   Object sender() {
     Share now = share;
-    return now.isProven() ? now.owner() : host();
+    return now.isProven() ? now.owner() : unproven.owner();
   }
 
   /// Counts input for the [HeapBreaker]. Closes the connection if its sender is blocked.

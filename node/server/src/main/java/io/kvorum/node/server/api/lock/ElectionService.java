@@ -35,7 +35,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
   @Override
   public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> client) {
     var store = new LocalKvClient(parts);
-    calls.answer(request, client, () -> campaign(store, request));
+    calls.answer(request, request.getLease(), client, () -> campaign(store, request));
   }
 
   private static CampaignResponse campaign(LocalKvClient store, CampaignRequest request)

@@ -78,6 +78,16 @@ final class LocalKvClient {
     return await(client -> parts.keys().txn(request, client));
   }
 
+  /// Writes for a call that has ended. One more interrupt ends the wait, but not the write.
+  void cleanUp(TxnRequest request) throws InterruptedException {
+    var _ = Thread.interrupted();
+    try {
+      var _ = this.<TxnResponse>begin(client -> parts.keys().txn(request, client), _ -> {}).get();
+    } catch (ExecutionException failed) {
+      throw failure(failed);
+    }
+  }
+
   /// Reads a range without its values, so that a waiting call may keep it.
   RangeResponse keys(RangeRequest request) throws InterruptedException {
     return range(WaitQueue.keysOf(request), found -> found);

@@ -22,7 +22,7 @@ final class LockService extends LockGrpc.LockImplBase {
   @Override
   public void lock(LockRequest request, StreamObserver<LockResponse> client) {
     var store = new LocalKvClient(parts);
-    calls.answer(request, client, () -> lock(store, request));
+    calls.answer(request, request.getLease(), client, () -> lock(store, request));
   }
 
   private static LockResponse lock(LocalKvClient store, LockRequest request)

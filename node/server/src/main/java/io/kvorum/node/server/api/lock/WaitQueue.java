@@ -81,7 +81,7 @@ final class WaitQueue {
       requireCaller();
       return new Ownership(key, own.getCreateRevision(), entered.getHeader(), won);
     } catch (InterruptedException | RuntimeException ended) {
-      store.txn(withdrawing(own));
+      store.cleanUp(withdrawing(own));
       throw ended;
     }
   }

@@ -49,7 +49,12 @@ final class WaitingCalls {
   }
 
   <T> void answer(MessageLite request, StreamObserver<T> client, Answer<T> answer) {
-    run(request, client, () -> maybeRespond(client, answer.get()));
+    answer(request, 0, client, answer);
+  }
+
+  /// The same for a call that waits for a lock with this lease.
+  <T> void answer(MessageLite request, long lease, StreamObserver<T> client, Answer<T> answer) {
+    new Running(request, client, () -> maybeRespond(client, answer.get())).start(lease);
   }
 
   /// Returns false if the client has left.
@@ -63,11 +68,7 @@ final class WaitingCalls {
   }
 
   void run(MessageLite request, StreamObserver<?> client, Work work) {
-    new Running(
-            client,
-            work,
-            memory.current().callBytes() + (long) Upload.COPIES * request.getSerializedSize())
-        .start();
+    new Running(request, client, work).start(0);
   }
 
   private synchronized boolean maybeEnter(Share share) {
@@ -107,17 +108,17 @@ final class WaitingCalls {
 
     private long abandonedBytes;
 
-    Running(StreamObserver<?> client, Work work, long bytes) {
-      this.bytes = bytes;
+    Running(MessageLite request, StreamObserver<?> client, Work work) {
+      this.bytes = memory.current().callBytes() + (long) Upload.COPIES * request.getSerializedSize();
       this.client = client;
       this.work = work;
       this.thread =
           Thread.ofVirtual().name("waiting-call").unstarted(Context.current().wrap(this::work));
     }
 
-    void start() {
+    void start(long lease) {
       if (maybeEnter(share)) {
-        unregister = streams.register(memory.current().host(), this::end);
+        unregister = streams.register(lease, this::end);
         thread.start();
         Context.current().addListener(_ -> abandon(this), Runnable::run);
       } else {

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.cluster.peer;
 
+import io.netty.channel.unix.IntegerUnixChannelOption;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NegotiationType;
 import io.grpc.netty.NettyChannelBuilder;
@@ -28,6 +29,11 @@ final class PeerChannels {
 
   private static final int KEEP_ALIVE_SECONDS = 10;
 
+  /// Linux's `TCP_THIN_LINEAR_TIMEOUTS`. While few packets are in flight, TCP resends six times
+  /// before it backs off. Otherwise a few losses in a row stop a link for seconds.
+  private static final ChannelOption<Integer> LINEAR_TIMEOUTS =
+      new IntegerUnixChannelOption("TCP_THIN_LINEAR_TIMEOUTS", 6, 16);
+
   private final EventLoopGroup loops;
   private final Executor callbacks;
   private final Optional<PeerTls> tls;
@@ -54,6 +60,9 @@ final class PeerChannels {
             .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(CpuLimit.OF_PROCESS.stretch(KEEP_ALIVE_SECONDS / 2), TimeUnit.SECONDS)
             .disableRetry();
+    if (Epoll.isAvailable()) {
+      builder.withOption(LINEAR_TIMEOUTS, 1);
+    }
     if ("https".equals(url.getScheme()) && tls.isPresent()) {
       builder
           .negotiationType(NegotiationType.TLS)

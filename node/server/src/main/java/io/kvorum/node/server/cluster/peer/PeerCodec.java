@@ -2,7 +2,7 @@ package io.kvorum.node.server.cluster.peer;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.kvorum.node.core.health.Delays;
+import io.kvorum.node.core.health.Verdict;
 import io.kvorum.node.core.health.Report;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.codec.CommandCodec;
@@ -45,6 +45,8 @@ import java.util.Optional;
 /// Converts messages between members to and from protobuf. Outgoing entries and commands are
 /// shared, not copied.
 final class PeerCodec {
+  private static final List<Verdict.Step> STEPS = List.of(Verdict.Step.values());
+
   private PeerCodec() {}
 
   static Envelope write(PeerMessage message) {
@@ -148,46 +150,36 @@ final class PeerCodec {
   }
 
   static HealthReport writeReport(Report report) {
-    Delays delays = report.delays();
     Report.Echo echo = report.echo();
     return HealthReport.newBuilder()
-        .setDegraded(report.degraded())
-        .setSuspectsLink(report.alert())
-        .setHealthyVoters(report.healthyVoters())
-        .setPartitionDuration(delays.cutOff())
-        .setCpuDelay(delays.cpu())
-        .setDiskDelay(delays.disk())
-        .setApplyDelay(delays.apply())
-        .setQuorumLinkDelay(delays.link())
-        .setLastSync(report.syncMillis())
-        .setPeakMillicores(report.peakMillicores())
+        .setStep(STEPS.indexOf(report.step()))
+        .setReadyVoters(report.readyVoters())
+        .setCutOff(report.cutOff())
+        .setApplied(report.applied())
+        .setDelay(report.delay())
+        .setWaiting(report.waiting())
+        .setProbed(report.probed())
         .setSession(echo.sent().session())
         .setSent(echo.sent().millis())
         .setEchoedSession(echo.received().session())
         .setEchoedSent(echo.received().millis())
         .setHeld(echo.heldMillis())
-        .setLinkDelay(echo.delayMillis())
         .build();
   }
 
   static Report readReport(HealthReport report) {
     return new Report(
-        report.getDegraded(),
-        report.getSuspectsLink(),
-        report.getHealthyVoters(),
-        new Delays(
-            report.getPartitionDuration(),
-            report.getCpuDelay(),
-            report.getDiskDelay(),
-            report.getApplyDelay(),
-            report.getQuorumLinkDelay()),
-        report.getLastSync(),
-        report.getPeakMillicores(),
+        STEPS.get(Math.clamp(report.getStep(), 0, STEPS.size() - 1)),
+        report.getReadyVoters(),
+        report.getCutOff(),
+        report.getApplied(),
+        report.getDelay(),
+        report.getWaiting(),
+        report.getProbed(),
         new Report.Echo(
             new Report.Stamp(report.getSession(), report.getSent()),
             new Report.Stamp(report.getEchoedSession(), report.getEchoedSent()),
-            report.getHeld(),
-            report.getLinkDelay()));
+            report.getHeld()));
   }
 
   private static ByteString shared(byte[] bytes) {

@@ -14,7 +14,6 @@ import io.kvorum.node.server.api.PeerUrls;
 import io.kvorum.node.server.cluster.peer.PeerHeaders.Sender;
 import io.kvorum.node.server.pipeline.RaftStage;
 import io.kvorum.node.server.status.MemberCounters;
-import io.kvorum.node.transport.limits.Traffic;
 import java.net.URI;
 import java.util.List;
 import java.util.Set;
@@ -251,7 +250,6 @@ public final class PeerTransport implements PeerSender {
     @Override
     public void sent(MemberId peer, long bytes) {
       counters.peer(peer.value()).bytesSent.add(bytes);
-      Traffic.OF_PROCESS.add(bytes);
     }
 
     @Override
