@@ -203,6 +203,8 @@ final class GrayFailure {
       return;
     }
     boolean steady = lasts ? step.isAtLeast(reached) : reached.isAtLeast(step);
+    // A leader that fails its followers' calls learns only as a follower that its own fail too.
+    steady |= fault.rule.drains() && reached == Step.TRANSFER_LEADERSHIP;
     Invariant.check(steady, "nothing flaps", process.verdict());
     Invariant.check(step != Step.DRAIN || !process.isLeader(), "no degraded member leads", fault);
     reached = step;

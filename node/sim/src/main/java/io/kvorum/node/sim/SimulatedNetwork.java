@@ -13,8 +13,8 @@ final class SimulatedNetwork {
   /// TCP's shortest retransmission timeout.
   private static final int RESEND_DELAY = 200;
 
-  /// One more would stop the link for three seconds, which is a partition.
-  private static final int MAX_RESENDS = 3;
+  /// So many resends come without a back-off, as on the peers' sockets.
+  private static final int MAX_RESENDS = 6;
 
   private record Link(MemberId from, MemberId to) implements Comparable<Link> {
     @Override
@@ -77,7 +77,7 @@ final class SimulatedNetwork {
     for (int i = 0;
         i < MAX_RESENDS && line.packetLoss > 0 && line.random.nextDouble() < line.packetLoss;
         i++) {
-      delay += (long) RESEND_DELAY << i;
+      delay += RESEND_DELAY;
     }
     if (faultProfile.orderedLinks()) {
       long arrival = Math.max(line.lastArrival + 1, schedule.now() + delay);
