@@ -65,7 +65,7 @@ build_go_programs() {
   [ -x "$bin/etcd" ] || printf 'kvorum: building the Go test programs; the first build takes minutes\n' >&2
   local -x CGO_ENABLED=0 GOGC=400
   go build -C "$root/e2e/go/etcd" "${flags[@]}" -o "$bin/etcd" . || return
-  for name in etcdctl etcdutl goclient clouddisk; do
+  for name in etcdctl etcdutl goclient clouddisk delayline; do
     ln -sf etcd "$bin/$name"
   done
   # Most of what Kubernetes' store imports never runs, so optimizing it would only take time.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"strings"
 	"sync"
 	"time"
 
@@ -18,6 +19,7 @@ const (
 	callTimeout  = 5 * time.Second
 	slowCall     = 200 * time.Millisecond
 	lockSeconds  = 20
+	valueBytes   = 2000
 )
 
 // experience is what an application has seen during a fault.
@@ -79,7 +81,7 @@ func (e *experience) callFor(length time.Duration, client *clientv3.Client, pref
 		e.mutex.Lock()
 		e.pending[key] = time.Now()
 		e.mutex.Unlock()
-		calls.Go(func() { e.call(client, clientv3.OpPut(key, "")) })
+		calls.Go(func() { e.call(client, clientv3.OpPut(key, strings.Repeat("v", valueBytes))) })
 		calls.Go(func() { e.call(client, clientv3.OpGet(prefix)) })
 		calls.Go(func() { e.call(client, clientv3.OpGet(prefix, clientv3.WithSerializable())) })
 		<-due

@@ -7,6 +7,7 @@ import (
 	"log"
 	"os"
 	"path/filepath"
+	"time"
 
 	"go.etcd.io/etcd/etcdctl/v3/ctlv3"
 	"go.etcd.io/etcd/etcdutl/v3/etcdutl"
@@ -25,6 +26,8 @@ func main() {
 		runEtcdutl()
 	case "clouddisk":
 		runCloudDisk(os.Args[1])
+	case "delayline":
+		runDelayLine(must(time.ParseDuration(os.Args[1])))
 	case "goclient":
 		if len(os.Args) > 1 && os.Args[1] == "steady" {
 			runSteady(os.Args[2:])
@@ -40,7 +43,7 @@ func main() {
 			runClient()
 		}
 	default:
-		log.Fatalf("call this program as etcd, etcdctl, etcdutl, goclient or clouddisk, not as %s", name)
+		log.Fatalf("call this program as etcd, etcdctl, etcdutl, goclient, clouddisk or delayline, not as %s", name)
 	}
 }
 

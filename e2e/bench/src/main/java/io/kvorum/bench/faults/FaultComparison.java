@@ -1,5 +1,6 @@
 package io.kvorum.bench.faults;
 
+import java.lang.ProcessBuilder.Redirect;
 import io.kvorum.bench.cluster.BenchCluster;
 import io.kvorum.bench.cluster.SystemUnderTest;
 import io.kvorum.bench.faults.FaultTable.Result;
@@ -32,6 +33,13 @@ public record FaultComparison(
   public String run(List<Fault> faults, int sideBySide)
       throws IOException, InterruptedException, ExecutionException {
     Firewall.setUp();
+    Process delayLine =
+        new ProcessBuilder("setsid", goClient.resolveSibling("delayline").toString(), "100ms")
+            .redirectError(Redirect.INHERIT)
+            .start();
+    if (delayLine.inputReader().readLine() == null) {
+      throw new IOException("the delay line has not started");
+    }
     var results = new ArrayList<Result>();
     for (List<Fault> batch : faults.stream().gather(Gatherers.windowFixed(sideBySide)).toList()) {
       // All clusters start first, because a start takes the CPU from those that are measured.

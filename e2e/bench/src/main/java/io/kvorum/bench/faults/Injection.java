@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 final class Injection implements AutoCloseable {
 
   private static final String SLOW_SYNC = "300ms";
-  private static final String LOSS = " numgen random mod 100 < 20";
+  private static final String LOSS = " numgen random mod 100 < ";
   private static final String STARVE =
       "trap 'kill -CONT $0; exit' TERM;"
           + " while kill -STOP $0; do sleep 0.45; kill -CONT $0; sleep 0.05; done";
@@ -36,7 +36,12 @@ final class Injection implements AutoCloseable {
       case FULL_PARTITION -> drop(Stream.concat(links(victim, peer), links(victim, client)));
       case ONE_WAY_LINK -> drop(others(victim).flatMap(other -> packets(other, victim, peer)));
       case BLOCKED_PEER_PORT -> drop(Stream.of("tcp dport " + cluster.peerPort(victim)));
-      case LOSSY_LINK -> drop(links(victim, peer).map(match -> match + LOSS));
+      case LOSSY_LINK -> drop(links(victim, peer).map(match -> match + LOSS + 20));
+      case LARGE_PACKETS_LOST -> drop(links(victim, peer).map(match -> match + " ip length > 1400"));
+      case FAR_AWAY -> {
+        delay(links(victim, peer));
+        drop(links(victim, peer).map(match -> match + LOSS + 1));
+      }
       case SLOW_SYNCS -> delaySyncs(SLOW_SYNC, victim);
       case STALLED_DISK -> delaySyncs("3600s", victim);
       case STARVED_CPU -> start("sh", "-c", STARVE, pid(victim));
@@ -71,6 +76,14 @@ final class Injection implements AutoCloseable {
         matches.map(match -> match + " drop").toList());
   }
 
+  /// Marks packets for the delay line.
+  private void delay(Stream<String> matches) throws IOException {
+    Firewall.replace(
+        "delay" + cluster.peerPort(0),
+        "route hook output",
+        matches.map(match -> match + " meta mark set 1").toList());
+  }
+
   private void delaySyncs(String delay, int... members) throws IOException {
     for (int member : members) {
       String inject = "--inject=fsync,fdatasync:delay_enter=" + delay;
@@ -92,6 +105,7 @@ final class Injection implements AutoCloseable {
     boolean lasted = tools.stream().allMatch(Process::isAlive);
     tools.forEach(Process::destroy);
     drop(Stream.empty());
+    delay(Stream.empty());
     if (!lasted) {
       throw new IllegalStateException("the fault or its member has ended too early");
     }

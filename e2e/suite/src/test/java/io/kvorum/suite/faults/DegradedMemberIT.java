@@ -1,5 +1,6 @@
 package io.kvorum.suite.faults;
 
+import org.junit.jupiter.params.provider.CsvSource;
 import static io.kvorum.suite.faults.FaultyCluster.BOUND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -42,12 +43,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Clients behind a load balancer leave a member that is degraded, and nobody else is worse off.
+/// Clients behind a load balancer leave a member that fails their calls, and nobody else is worse off.
 /// Only the nightly tests check how long that takes.
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("store")
 final class DegradedMemberIT {
   private static final String DRAINS_CLIENTS = "drains its clients";
+  private static final String IS_UNREADY = "is degraded, and is not ready";
   private static final String LONG_TIMEOUT = "--dial-timeout=10s";
   private static final LockRequest LOCK =
       LockRequest.newBuilder().setName(ByteString.copyFromUtf8("lock")).build();
@@ -111,45 +113,64 @@ final class DegradedMemberIT {
     }
   }
 
-  @Test
   @Tag("nightly")
-  void leaderWithSlowSyncs_losesLeadershipAndClients(@TempDir Path directory) throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void memberWithSlowSyncs_keepsItsClients_andDoesNotLead(boolean led, @TempDir Path directory)
+      throws IOException {
     try (var cluster = new FaultyCluster(directory, 3)) {
-      MemberProcess degraded = cluster.start().leader();
-      MemberProcess sound = cluster.follower();
-      try (LoadBalancer balancer = preferring(cluster, degraded);
+      MemberProcess slow = led ? cluster.start().leader() : cluster.start().follower();
+      try (LoadBalancer balancer = preferring(cluster, slow);
           var client = new SteadyGoClient(balancer.endpoint(), "--ttl=10");
-          Program _ = delaySyncs(degraded, "300ms")) {
-        long began = System.nanoTime();
-        degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
-        Await.until(
-            "the client has left",
-            BOUND,
-            Duration.ofMillis(500),
-            () -> page(degraded, "/metrics").contains("mvcc_watcher_total 0"));
-        Duration took = Duration.ofNanos(System.nanoTime() - began);
-        awaitWrites(cluster, sound);
-        assertThat(page(degraded, "/metrics")).contains("mvcc_watcher_total 0");
+          Program _ = delaySyncs(slow, "150ms")) {
+        slow.program().awaitLine(IS_UNREADY, BOUND);
+        Pacing.pause(Duration.ofSeconds(15));
+        assertThat(slow.program().errors()).doesNotContain(DRAINS_CLIENTS);
+        assertThat(page(slow, "/metrics")).contains("mvcc_watcher_total 1");
         assertThat(client.finish()).contains("failed calls: 0 ");
-        assertThat(cluster.leader()).isNotSameAs(degraded);
-        assertThat(page(degraded, "/readyz")).contains("a sync of its log takes");
-        assertThat(took).isLessThan(Duration.ofSeconds(30));
+        assertThat(cluster.leader()).isNotSameAs(slow);
+        assertThat(page(slow, "/readyz")).contains("a sync of its log takes");
+        assertThat(page(slow, "/health")).contains("true");
       }
     }
   }
 
   @Test
   @Tag("nightly")
-  void clientsOfOnlyTheSlowMember_loseNothing(@TempDir Path directory) throws IOException {
+  void distantFollower_staysReady(@TempDir Path directory) throws IOException {
     try (var cluster = new FaultyCluster(directory, 3)) {
-      MemberProcess degraded = cluster.start().follower();
-      try (var client = new SteadyGoClient(degraded.endpoint(), "--ttl=5");
-          Program _ = delaySyncs(degraded, "300ms")) {
-        degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
-        assertThat(page(degraded, "/health")).contains("true");
-        // The fault outlasts four rounds of sending away.
-        Pacing.pause(Duration.ofSeconds(16));
+      MemberProcess distant = cluster.start().follower();
+      try (var client = new SteadyGoClient(distant.endpoint())) {
+        awaitWrites(cluster, distant);
+        cluster.network().moveAway(distant.name(), Duration.ofMillis(200), 100);
+        Pacing.pause(Duration.ofSeconds(40));
         assertThat(client.finish()).contains("failed calls: 0 ");
+        assertThat(distant.program().errors()).doesNotContain(IS_UNREADY);
+      }
+    }
+  }
+
+  @Tag("nightly")
+  @ParameterizedTest
+  @CsvSource({"false, true, true", "false, false, true", "false, true, false", "true, true, true"})
+  void memberThatLosesLargePackets_drainsItsClients(
+      boolean leads, boolean inbound, boolean outbound, @TempDir Path directory)
+      throws IOException {
+    try (var cluster = new FaultyCluster(directory, 3)) {
+      MemberProcess failing = leads ? cluster.start().leader() : cluster.start().follower();
+      if (inbound) {
+        cluster.network().inbound(failing.name(), way -> way.losePacketsOver(1_400));
+      }
+      if (outbound) {
+        cluster.network().outbound(failing.name(), way -> way.losePacketsOver(1_400));
+      }
+      try (LoadBalancer balancer = preferring(cluster, failing)) {
+        String[] put = {"--endpoints=" + balancer.endpoint(), "put", "k", "v".repeat(2_000)};
+        assertThat(etcdctl(put)).isEmpty();
+        failing.program().awaitLine(DRAINS_CLIENTS, Duration.ofSeconds(30));
+        assertThat(etcdctl(put)).contains("OK");
+        cluster.network().heal();
+        Await.until("it is ready", BOUND, () -> page(failing, "/readyz").startsWith("ok"));
       }
     }
   }
@@ -161,9 +182,7 @@ final class DegradedMemberIT {
       MemberProcess degraded = cluster.start().follower();
       try (var client = new SteadyGoClient(degraded.endpoint(), "--ttl=5")) {
         try (Program _ = delaySyncs(degraded, "300ms")) {
-          degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
-          // The stall begins just before the last round of sending away.
-          Pacing.pause(Duration.ofSeconds(58));
+          degraded.program().awaitLine(IS_UNREADY, BOUND);
         }
         try (Program _ = delaySyncs(degraded, "300s")) {
           Pacing.pause(Duration.ofSeconds(25));
@@ -447,7 +466,7 @@ final class DegradedMemberIT {
       var _ = etcdctl(leader, "auth", "enable");
       try (var _ = new SteadyGoClient(sound, root);
           Program _ = delaySyncs(degraded, "1500ms")) {
-        degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
+        degraded.program().awaitLine(IS_UNREADY, BOUND);
         for (String key : List.of("a", "b", "c")) {
           var _ = etcdctl(leader, root, "put", key, "visible");
           var _ = etcdctl(leader, root, "role", "grant-permission", "app", "read", key);
@@ -490,7 +509,7 @@ final class DegradedMemberIT {
           awaitWrites(cluster, degraded);
           assertThat(Program.command("etcdctl", only, "compact", "9").run(BOUND).exitCode())
               .isZero();
-          try (Program _ = delaySyncs(degraded, "300ms")) {
+          try (Program _ = delaySyncs(degraded, "300s")) {
             degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
             // The fault outlasts two rounds of sending away.
             Pacing.pause(Duration.ofSeconds(4));
@@ -515,34 +534,36 @@ final class DegradedMemberIT {
     }
   }
 
+  /// All clients share an address. One of them knows only the member that is cut off.
+  @Test
   @Tag("nightly")
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void waitingLock_endsOnlyIfItsClientHasLeft(boolean leaves, @TempDir Path directory)
-      throws IOException {
+  void waitingLock_endsWhenItsLeaseCouldHaveExpired(@TempDir Path directory) throws IOException {
     try (var cluster = new FaultyCluster(directory, 3)) {
       MemberProcess degraded = cluster.start().follower();
-      MemberProcess sound = cluster.leader();
-      try (LoadBalancer balancer = preferring(cluster, degraded);
-          var holder = new StoreClient(sound.endpoint());
+      try (var holder = new StoreClient(cluster.leader().endpoint());
           var waiter = new StoreClient(degraded.endpoint());
-          var _ = new SteadyGoClient(leaves ? balancer.endpoint() : degraded.endpoint())) {
+          var _ = new SteadyGoClient(degraded.endpoint())) {
         var locks = LockGrpc.newBlockingStub(holder.channel());
-        ByteString key = locks.lock(LOCK).getKey();
-        var waiting = LockGrpc.newFutureStub(waiter.channel()).lock(LOCK);
+        ByteString key = locks.lock(lockWithLease(holder, 600)).getKey();
+        var patient = LockGrpc.newFutureStub(waiter.channel()).lock(lockWithLease(holder, 600));
+        var brief = LockGrpc.newFutureStub(waiter.channel()).lock(lockWithLease(holder, 10));
         awaitWrites(cluster, degraded);
         cluster.network().isolate(degraded.name());
         degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
-        // The fault outlasts three rounds of sending away.
+        Await.until("the call with a TTL of 10 s has ended", Duration.ofSeconds(3), brief::isDone);
+        // The fault outlasts three rounds of the drain.
         Pacing.pause(Duration.ofSeconds(9));
-        assertThat(waiting.isDone()).isEqualTo(leaves);
-        if (!leaves) {
-          cluster.heal();
-          var _ = locks.unlock(UnlockRequest.newBuilder().setKey(key).build());
-          assertThat(waiting).succeedsWithin(BOUND);
-        }
+        cluster.heal();
+        var _ = locks.unlock(UnlockRequest.newBuilder().setKey(key).build());
+        assertThat(patient).succeedsWithin(BOUND);
       }
     }
+  }
+
+  private static LockRequest lockWithLease(StoreClient client, long ttlSeconds) {
+    var grant = LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();
+    long lease = LeaseGrpc.newBlockingStub(client.channel()).leaseGrant(grant).getID();
+    return LOCK.toBuilder().setLease(lease).build();
   }
 
   @Test
@@ -554,9 +575,7 @@ final class DegradedMemberIT {
         var waiter = new StoreClient(cluster.follower().endpoint())) {
       MemberProcess degraded = cluster.follower();
       var locks = LockGrpc.newBlockingStub(other.channel());
-      var grant = LeaseGrantRequest.newBuilder().setTTL(600).build();
-      long lease = LeaseGrpc.newBlockingStub(other.channel()).leaseGrant(grant).getID();
-      var request = LOCK.toBuilder().setLease(lease).build();
+      LockRequest request = lockWithLease(other, 600);
       ByteString first = locks.lock(LOCK).getKey();
       var waiting = LockGrpc.newFutureStub(waiter.channel()).lock(request);
       Await.until("it waits for the lock", BOUND, () -> revision(cluster, degraded) == 3);
@@ -625,31 +644,6 @@ final class DegradedMemberIT {
 
   @Test
   @Tag("nightly")
-  void waitingLock_endsIfASlowMemberIsCutOffLater(@TempDir Path directory) throws IOException {
-    try (var cluster = new FaultyCluster(directory, 3)) {
-      MemberProcess degraded = cluster.start().follower();
-      try (var client = new StoreClient(degraded.endpoint());
-          Program _ = delaySyncs(degraded, "300ms")) {
-        var leases = LeaseGrpc.newBlockingStub(client.channel());
-        var grant = LeaseGrantRequest.newBuilder().setTTL(600).build();
-        var first = LOCK.toBuilder().setLease(leases.leaseGrant(grant).getID()).build();
-        var second = LOCK.toBuilder().setLease(leases.leaseGrant(grant).getID()).build();
-        var _ = LockGrpc.newBlockingStub(client.channel()).lock(first);
-        var waiting = LockGrpc.newFutureStub(client.channel()).lock(second);
-        try (var _ = new SteadyGoClient(cluster.leader().endpoint())) {
-          degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
-        }
-        // The slowdown outlasts all rounds of sending away.
-        Pacing.pause(Duration.ofSeconds(72));
-        assertThat(waiting.isDone()).isFalse();
-        cluster.network().isolate(degraded.name());
-        Await.until("the call has ended", Duration.ofSeconds(40), waiting::isDone);
-      }
-    }
-  }
-
-  @Test
-  @Tag("nightly")
   void lostQuorum_drainsNoClient_andLetsProbesWait(@TempDir Path directory) throws IOException {
     try (var cluster = new FaultyCluster(directory, 3);
         var client = new SteadyGoClient(cluster.start().member(0).endpoint())) {
@@ -665,35 +659,6 @@ final class DegradedMemberIT {
       awaitWrites(cluster, cluster.member(0));
       client.finish();
       assertThat(cluster.logTails()).doesNotContain(DRAINS_CLIENTS);
-    }
-  }
-
-  @Test
-  @Tag("nightly")
-  void waitingLockOnASlowMember_survivesALostQuorum(@TempDir Path directory) throws IOException {
-    try (var cluster = new FaultyCluster(directory, 3);
-        var client = new StoreClient(cluster.start().follower().endpoint())) {
-      MemberProcess degraded = cluster.follower();
-      MemberProcess leader = cluster.leader();
-      var leases = LeaseGrpc.newBlockingStub(client.channel());
-      var grant = LeaseGrantRequest.newBuilder().setTTL(600).build();
-      var first = LOCK.toBuilder().setLease(leases.leaseGrant(grant).getID()).build();
-      var second = LOCK.toBuilder().setLease(leases.leaseGrant(grant).getID()).build();
-      var _ = LockGrpc.newBlockingStub(client.channel()).lock(first);
-      var waiting = LockGrpc.newFutureStub(client.channel()).lock(second);
-      try (Program _ = delaySyncs(degraded, "900ms")) {
-        try (var _ = new SteadyGoClient(leader.endpoint())) {
-          degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
-        }
-        // The quorum is lost just before the last round of sending away.
-        Pacing.pause(Duration.ofMillis(61_500));
-        assertThat(page(degraded, "/readyz")).contains("is degraded");
-        assertThat(waiting).isNotDone();
-        cluster.network().isolate(degraded.name());
-        cluster.network().isolate(leader.name());
-        Pacing.pause(Duration.ofSeconds(18));
-        assertThat(waiting).as("without a quorum").isNotDone();
-      }
     }
   }
 

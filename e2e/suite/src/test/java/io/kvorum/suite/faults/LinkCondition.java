@@ -14,6 +14,7 @@ final class LinkCondition {
   private static final Duration RETRANSMISSION = Duration.ofMillis(200);
 
   private boolean held;
+  private int maxBytes = Integer.MAX_VALUE;
   private volatile long delayMillis;
 
   /// 0 for as many as come.
@@ -26,6 +27,11 @@ final class LinkCondition {
 
   synchronized void hold() {
     held = true;
+  }
+
+  /// A larger packet never arrives, and holds up its connection.
+  synchronized void losePacketsOver(int bytes) {
+    maxBytes = bytes;
   }
 
   void delay(long millis) {
@@ -61,6 +67,7 @@ final class LinkCondition {
   /// All that was done to the way is undone.
   synchronized void open() {
     held = false;
+    maxBytes = Integer.MAX_VALUE;
     roundTrip = Duration.ZERO;
     delayMillis = 0;
     bytesPerSecond = 0;
@@ -78,7 +85,7 @@ final class LinkCondition {
       Pacing.pause(Duration.ofNanos(nanos));
     }
     synchronized (this) {
-      while (held) {
+      while (held || bytes > maxBytes) {
         wait();
       }
       passed += bytes;
