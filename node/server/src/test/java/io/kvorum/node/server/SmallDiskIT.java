@@ -16,23 +16,26 @@ import io.kvorum.node.datadir.offline.MemberHistory;
 import io.kvorum.node.datadir.offline.TestRestore;
 import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
+import io.kvorum.node.proto.etcd.LeaseGrantRequest;
+import io.kvorum.node.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.testkit.Await;
-import io.kvorum.testkit.Program;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/// A member on a real file system of 300 MiB, with a larger quota and values of 1 MB.
+/// Members on real file systems that another program has nearly filled. Values take 1 MB.
 @Tag("store")
 final class SmallDiskIT {
   private static final String NO_SPACE = "RESOURCE_EXHAUSTED " + ApiError.NO_SPACE.text();
@@ -40,23 +43,105 @@ final class SmallDiskIT {
   private final SplittableRandom random = new SplittableRandom(1);
   @TempDir private Path directory;
 
-  @BeforeEach
-  void mount() {
-    Program.Result mounted =
-        Program.command("mount", "-t", "tmpfs", "-o", "size=300m", "tmpfs", directory.toString())
-            .run(LocalCluster.BOUND);
-    if (mounted.exitCode() != 0) {
-      Program.skipTest("mounting a file system needs root");
-    }
+  private final List<Volume> volumes = new ArrayList<>();
+
+  private Volume mount(int member) {
+    return mount(member, "4200M");
+  }
+
+  private Volume mount(int member, String size) {
+    volumes.add(Volume.mount(directory.resolve("m" + member), size));
+    return volumes.getLast();
   }
 
   @AfterEach
   void unmount() {
-    Program.command("umount", "--lazy", directory.toString()).run(LocalCluster.BOUND);
+    volumes.forEach(Volume::close);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void oneShortMember_failsNoCall(int voters) {
+    mount(1, "8G").leave(400);
+    try (var cluster = LocalCluster.started(directory, voters)) {
+      // Longer than a disk may be short before it counts as full.
+      long end = System.nanoTime() + Duration.ofSeconds(6).toNanos();
+      while (System.nanoTime() < end) {
+        cluster.nodes().forEach(node -> put(node, "k", "v"));
+      }
+      assertThat(cluster.node(1).status().currentStatus().alarms()).isEmpty();
+    }
+  }
+
+  @Test
+  void leaderWithoutRoom_stepsAside_restarts_andComesBack() {
+    List.of(1, 2, 3).forEach(this::mount);
+    try (var cluster = LocalCluster.started(directory, 3)) {
+      LocalCluster.Node full = cluster.leader();
+      LocalCluster.Node other = cluster.follower();
+      Volume volume = volumes.get((int) full.id - 1);
+      awaitReserve(volume, 3);
+      volume.leave(0);
+      Await.until(
+          "it steps aside", LocalCluster.BOUND, () -> isOutOfRoom(full) && !full.leads());
+
+      for (int key = 0; key < 100; key++) {
+        assertThat(write(other, key)).isEqualTo("OK");
+      }
+      assertThat(full.stopped()).isNotDone();
+      full.stop();
+      put(other, "k", "v");
+      full.resume();
+      full.awaitOpen();
+      Await.until("it says why", LocalCluster.BOUND, () -> isOutOfRoom(full));
+
+      // Now the quorum needs it.
+      cluster.nodes().stream().filter(n -> n != full && n != other).forEach(LocalCluster.Node::stop);
+      volume.free();
+      Await.until("it serves", LocalCluster.BOUND, () -> write(full, 0).equals("OK"));
+      assertThat(range(full, "k99").getKvsCount()).isOne();
+      Await.until("it is back", LocalCluster.BOUND, () -> !isOutOfRoom(full));
+    }
+  }
+
+  @Test
+  void followerWhoseFlushFails_catchesUpWithRoom() {
+    List.of(1, 2, 3).forEach(this::mount);
+    try (var cluster = LocalCluster.startedWithSteadyLeader(directory, 3)) {
+      LocalCluster.Node full = cluster.follower();
+      Volume volume = volumes.get((int) full.id - 1);
+      // The log takes most of this before the first flush.
+      volume.leave(70);
+      for (int key = 0; key < 150; key++) {
+        assertThat(write(cluster.leader(), key)).isEqualTo("OK");
+      }
+      Await.until("it says why", LocalCluster.BOUND, () -> isOutOfRoom(full));
+
+      volume.free();
+      Await.until("it serves", LocalCluster.BOUND, () -> write(full, 0).equals("OK"));
+      assertThat(range(full, "k149").getKvsCount()).isOne();
+    }
+  }
+
+  @Test
+  void shortMajority_raisesTheAlarm_whichEndsWithoutAStoppedMember() {
+    List.of(1, 2).forEach(member -> mount(member).leave(400));
+    try (var cluster = LocalCluster.started(directory, 3)) {
+      LocalCluster.Node roomy = cluster.node(3);
+      awaitAlarms(roomy, 2);
+      assertThat(write(roomy, 0)).isEqualTo(NO_SPACE);
+      assertThat(deleteAll(roomy, "k")).isEqualTo("OK");
+
+      cluster.node(1).stop();
+      volumes.getLast().free();
+      awaitAlarms(roomy, 0);
+      assertThat(write(roomy, 0)).isEqualTo("OK");
+    }
   }
 
   @Test
   void fullStore_canBeEmptiedAtOnce_andServesAgain() {
+    mount(1).leave(1_000);
     try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
       int keys = 0;
@@ -76,11 +161,12 @@ final class SmallDiskIT {
 
   @Test
   void storeFullOfLongKeys_canBeEmptiedAtOnce_andServesAgain() {
+    mount(1).leave(1_000);
     try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
       String result;
       do {
-        result = writeLongKeys(node);
+        result = writeLongKeys(node, 0);
       } while (result.equals("OK"));
       assertThat(result).isEqualTo(NO_SPACE);
 
@@ -93,26 +179,28 @@ final class SmallDiskIT {
   }
 
   @Test
-  void diskThatAnotherProgramFills_stillServesAStartReadsAndDeletions() throws IOException {
+  void diskThatAnotherProgramFills_stillServesAStartReadsAndDeletions() {
+    Volume volume = mount(1);
     try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
       for (int key = 0; key < 10; key++) {
         assertThat(write(node, key)).isEqualTo("OK");
       }
+      var _ = node.lease().leaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(900).build());
       for (int batch = 0; batch < 500; batch++) {
-        assertThat(writeLongKeys(node)).isEqualTo("OK");
+        assertThat(writeLongKeys(node, 7)).isEqualTo("OK");
       }
-      Await.until(
-          "the reserve is made",
-          LocalCluster.BOUND,
-          () -> directory.resolve("m1/RESERVE").toFile().length() > 30 << 20);
-      fillDisk();
+      awaitReserve(volume, 120);
+      volume.leave(0);
       awaitAlarms(node, 1);
 
       assertThat(write(node, 0)).isEqualTo(NO_SPACE);
 
       // It needs more than the member can free by now: its log and the input of a compaction.
       assertThat(deleteAll(node, "s")).endsWith(ApiError.DELETION_TOO_LARGE.text());
+      var revocation = LeaseRevokeRequest.newBuilder().setID(7).build();
+      assertThat(errorOf(() -> node.lease().leaseRevoke(revocation)))
+          .endsWith(ApiError.DELETION_TOO_LARGE.text());
       for (int key = 0; key < 5; key++) {
         assertThat(delete(node, "k" + key)).isOne();
       }
@@ -120,12 +208,12 @@ final class SmallDiskIT {
 
       // Now it also takes what the member has given up of its reserve.
       node.kill();
-      fillDisk();
+      volume.leave(0);
       node.resume();
       node.awaitOpen();
       assertThat(range(node, "k9").getKvsCount()).isOne();
 
-      Files.delete(directory.resolve("stranger"));
+      volume.free();
       awaitAlarms(node, 0);
       put(node, "k", "v");
     }
@@ -133,6 +221,7 @@ final class SmallDiskIT {
 
   @Test
   void pressure_servesOverwritesOfTwiceTheDisk() {
+    var _ = mount(1, "320M");
     var retention = new Retention.Pressure(Duration.ofSeconds(2));
     try (var cluster =
         LocalCluster.of(directory, 1)
@@ -156,15 +245,14 @@ final class SmallDiskIT {
       history.add(
           new Command.Put(Bytes.utf8("k" + key), Bytes.wrap(value), 0, false, false, false));
     }
+    Volume volume = mount(1);
     var restore =
-        new TestRestore(history.save(elsewhere.resolve("backup.db")), directory.resolve("m1"));
-    Path room = Files.write(directory.resolve("room"), new byte[20 << 20]);
-    fillDisk();
-    Files.delete(room);
+        new TestRestore(history.save(elsewhere.resolve("backup.db")), directory.resolve("m1/data"));
+    volume.leave(20);
 
     restore.run().assertFailed("DiskFull", "free space, or use a larger one");
 
-    Files.delete(directory.resolve("stranger"));
+    volume.free();
     assertThat(restore.ifMissing().run().number("revision")).isEqualTo(101);
   }
 
@@ -177,13 +265,14 @@ final class SmallDiskIT {
   }
 
   /// The deletion of these takes more room than they do.
-  private String writeLongKeys(LocalCluster.Node node) {
+  private String writeLongKeys(LocalCluster.Node node, long lease) {
     var txn = TxnRequest.newBuilder();
     for (int i = 0; i < 100; i++) {
       var key = new byte[500];
       random.nextBytes(key);
       txn.addSuccessBuilder()
           .getRequestPutBuilder()
+          .setLease(lease)
           .setKey(bytes("s0").concat(ByteString.copyFrom(key)));
     }
     return errorOf(() -> node.kv().txn(txn.build()));
@@ -203,17 +292,15 @@ final class SmallDiskIT {
                 CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
   }
 
-  /// The other program takes what is free now, and not what the member gives up meanwhile.
-  private void fillDisk() {
-    Program.command(
-            "dd",
-            "if=/dev/zero",
-            "of=" + directory.resolve("stranger"),
-            "bs=4K",
-            "count=" + directory.toFile().getUsableSpace() / 4096,
-            "oflag=append",
-            "conv=notrunc")
-        .run(LocalCluster.BOUND);
+  private static boolean isOutOfRoom(LocalCluster.Node node) {
+    return node.status().verdict().degradation().orElse("").contains("disk");
+  }
+
+  private static void awaitReserve(Volume volume, int mebibytes) {
+    Await.until(
+        "the reserve is made",
+        LocalCluster.BOUND,
+        () -> volume.directory().resolve("RESERVE").toFile().length() >= mebibytes << 20);
   }
 
   private static void awaitAlarms(LocalCluster.Node node, int count) {
