@@ -84,7 +84,9 @@ public final class FailureDetector {
           "it returns when its Pod has its own address");
     }
     if (member.isDegraded()) {
-      return ofDegradation("it is degraded: " + up.degradation());
+      boolean isFull = member.space().diskTotalBytes() > 0 && member.space().diskFreeBytes() == 0;
+      MemberDiagnosis found = ofDegradation("it is degraded: " + up.degradation());
+      return isFull ? ifDataFits(found) : found;
     }
     if (up.leaderId().isEmpty()) {
       String advice = "check NetworkPolicies and DNS for port " + Naming.PEER_PORT;
@@ -98,6 +100,21 @@ public final class FailureDetector {
             Reason.STARTING,
             "it has not applied its promotion to voter yet",
             "it catches up by itself");
+  }
+
+  /// A successor gets a healthy member's data, and needs a quarter of its volume for the log and the
+  /// margin. The full member's own size may be out of date.
+  private MemberDiagnosis ifDataFits(MemberDiagnosis ofFullVolume) {
+    boolean fits =
+        s.observed().members().stream()
+            .filter(other -> !other.isDegraded())
+            .allMatch(other -> other.space().databaseBytes() <= s.desired().volumeBytes() * 3 / 4);
+    return fits
+        ? ofFullVolume
+        : needsOwner(
+            Reason.DISK_FULL,
+            "its volume is full",
+            "the data would not fit a new one, so it is not replaced; raise spec.storage.size, or delete keys and compact");
   }
 
   /// A successor shows whether the settings are the cause. But a voter without a leader is removed
@@ -287,7 +304,7 @@ public final class FailureDetector {
                   "it cannot listen on its ports",
                   "check the ports of the other containers in spec.podTemplate");
           case 73 ->
-              repeated(pod, Reason.DISK_FULL, "its volume is full", "raise spec.storage.size");
+              ifDataFits(repeated(pod, Reason.DISK_FULL, "its volume is full", "raise spec.storage.size"));
           case 74 ->
               repeated(pod, Reason.DISK_FAILED, "its disk fails", "check its volume and its node");
           case 77 ->

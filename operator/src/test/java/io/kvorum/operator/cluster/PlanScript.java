@@ -366,7 +366,7 @@ final class PlanScript {
         number(line, "file", live),
         live,
         0,
-        0,
+        number(line, "fullDisk", 0),
         number(line, "quota", 100),
         number(cluster, "oldRevision", 0),
         line.containsKey("defragmented"));

@@ -1,5 +1,7 @@
 package io.kvorum.node.core.log;
 
+import io.kvorum.node.core.disk.DiskBudget.Disk;
+
 /// Sizes of the log.
 ///
 /// @param segmentBytes the size of a prepared or recycled segment file
@@ -16,14 +18,11 @@ public record LogOptions(
   /// Raft caches the newest entries itself. The log's cache only serves reads right after a sync.
   public static final LogOptions DEFAULT = new LogOptions(64 << 20, 1 << 20, 2, 1 << 20);
 
-  /// A segment takes at most one part in this many of its disk.
-  private static final int SEGMENTS_PER_DISK = 64;
-
   /// Returns the default sizes, or smaller ones for a small disk.
-  public static LogOptions forDisk(long totalBytes) {
+  public static LogOptions forDisk(Disk disk) {
     int least = DEFAULT.firstSegmentBytes;
     int segmentBytes =
-        Math.clamp(totalBytes / SEGMENTS_PER_DISK / least * least, least, DEFAULT.segmentBytes);
+        Math.clamp(disk.fileBytes() / least * least, least, DEFAULT.segmentBytes);
     return new LogOptions(segmentBytes, least, DEFAULT.spareSegments, DEFAULT.recentBytes);
   }
 

@@ -20,6 +20,11 @@ public interface SegmentFiles {
     return true;
   }
 
+  /// Pauses after a full disk had no room for a new file. Returns whether to try again.
+  default boolean awaitRoom() {
+    return false;
+  }
+
   /// Creates an empty file.
   SegmentFile create(String name);
 

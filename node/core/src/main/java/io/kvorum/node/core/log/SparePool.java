@@ -69,14 +69,24 @@ final class SparePool {
     }
   }
 
-  /// Returns a file of at least this size: a ready one, or else a small new one.
+  /// Returns a file of at least this size: a ready one, or else a small new one. On a full disk it
+  /// waits, which is safe because the file is not part of the log yet.
   SegmentFile take(int minimumBytes) {
-    SegmentFile file = minimumBytes <= options.segmentBytes() ? poll() : null;
-    if (file == null) {
-      file = files.create(nextName());
-      fill(file, Math.max(minimumBytes, options.firstSegmentBytes()));
+    while (true) {
+      SegmentFile file = minimumBytes <= options.segmentBytes() ? poll() : null;
+      try {
+        file = file == null ? files.create(nextName()) : file;
+        fill(file, Math.max(minimumBytes, options.firstSegmentBytes()));
+        return file;
+      } catch (DiskFullException full) {
+        if (file != null) {
+          files.remove(file);
+        }
+        if (!files.awaitRoom()) {
+          throw full;
+        }
+      }
     }
-    return file;
   }
 
   private synchronized @Nullable SegmentFile poll() {

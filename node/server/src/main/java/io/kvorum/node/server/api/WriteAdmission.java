@@ -2,7 +2,6 @@ package io.kvorum.node.server.api;
 
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.apply.Applied;
-import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.ArchiveCommand;
@@ -72,6 +71,12 @@ public final class WriteAdmission implements StateObserver {
 
     /// The same for a write that counts this much against the quota.
     @Nullable ApiError rejection(long cost);
+
+    /// Whether the command deletes keys while the disk has no room to delete all.
+    boolean mustCharge(Command command);
+
+    /// Reads the keys that it deletes, and takes the room for them if there is enough.
+    boolean maybeCharge(Command command, ReadView view);
   }
 
   /// Where a write is. One thread at a time moves it on.
@@ -239,7 +244,7 @@ public final class WriteAdmission implements StateObserver {
         fail(rejection);
       } else if (DryRun.isNeeded(inner(command))) {
         measureOn(backend.slowReaders());
-      } else if (maybeEstimate(inner(command))) {
+      } else if (!space.mustCharge(inner(command)) && maybeEstimate(inner(command))) {
         enqueue();
       } else {
         measureOn(backend.diskReaders());
@@ -295,18 +300,21 @@ public final class WriteAdmission implements StateObserver {
       Command named = CommandCodec.decode(entry);
       Command command = inner(named);
       try (ReadView view = backend.retainView()) {
-        // Permissions are checked later. This only keeps unknown callers from causing work.
+        // Permissions are checked later. This only keeps callers from taking others' time or room.
+        boolean isCharged = space.mustCharge(command);
         ApiError rejection =
             named instanceof Command.OnBehalf(Identity user, _)
-                ? new ClientIdentity.Known(user).rejection(view.accounts(), Access::anyUser)
+                ? new ClientIdentity.Known(user).rejection(view.accounts(), access -> isCharged ? access.command(command, view) : access.anyUser())
                 : null;
         if (rejection != null) {
           fail(rejection);
         } else if (DryRun.isTooMuchWork(command, view)) {
           fail(ApiError.TOO_MUCH_WORK);
+        } else if (isCharged && !space.maybeCharge(command, view)) {
+          fail(ApiError.DELETION_TOO_LARGE);
         } else {
           estimate(command, view);
-          reserve(Upload.COPIES * DryRun.responseBytes(backend, view, (Operation) command));
+          reserve(command instanceof Operation operation ? Upload.COPIES * DryRun.responseBytes(backend, view, operation) : 0);
         }
       }
     }

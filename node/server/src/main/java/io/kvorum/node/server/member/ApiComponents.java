@@ -74,7 +74,7 @@ final class ApiComponents {
             backend,
             config.limits(),
             new SpaceGuard.Parts(
-                storage.views, storage.disk, peers.snapshotFetch::isFetching, freeSpace, failed));
+                storage.views, storage.disk, freeSpace, failed));
     admission =
         new WriteAdmission(
             backend,

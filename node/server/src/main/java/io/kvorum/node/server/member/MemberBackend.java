@@ -1,5 +1,6 @@
 package io.kvorum.node.server.member;
 
+import io.kvorum.node.core.disk.DiskBudget.Disk;
 import io.kvorum.node.core.health.Verdict;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.codec.CommandCodec;
@@ -31,7 +32,6 @@ import io.kvorum.node.server.pipeline.space.SpaceGuard;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.server.status.RaftStatus;
-import io.kvorum.node.storage.disk.DiskSpace;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.Share;
 import io.kvorum.node.transport.rpc.ApiError;
@@ -200,7 +200,7 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
 
   @Override
   public Summary currentStatus() {
-    DiskSpace disk = parts.disk().latest();
+    Disk disk = parts.disk().budget().usable();
     long quotaBytes = SpaceGuard.quotaBytesOf(config.limits());
     try (ReadView view = retainView()) {
       return new Summary(

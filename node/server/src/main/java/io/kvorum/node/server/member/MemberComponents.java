@@ -104,7 +104,7 @@ final class MemberComponents {
             ticker.get()));
     var leaseDriver =
         new LeaseDriver(
-            local.raftStage, local.lessor, local.ids, storage.views, local.backend.counters());
+            local.raftStage, local.lessor, local.ids, storage.views, local.backend.counters(), api.space::whenCharged);
     local.raftStage.loop().execute(leaseDriver::start);
     api.v2.start(local.raftStage.loop(), local.backend);
     startTimers();
@@ -122,7 +122,7 @@ final class MemberComponents {
     new ArchiveDriver(local.raft, storage.views, local.backend, peers.network.leaderClient())
         .start(loop);
     peers.comparison.start();
-    api.space.start(api.admission);
+    api.space.start(api.admission, pipeline.log.gauges());
   }
 
   long appliedIndex() {
@@ -151,6 +151,7 @@ final class MemberComponents {
 
   /// Closes the parts. A graceful close flushes the state, so that the next start replays less.
   void close(boolean graceful) {
+    storage.reserve.close();
     local.raftStage.close();
     peers.network.close();
     housekeeping.shutdownNow();

@@ -18,7 +18,6 @@ import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.config.MemberConfig.BootstrapMode;
 import io.kvorum.node.storage.disk.DiskReserve;
-import io.kvorum.node.storage.disk.DiskSpace;
 import io.kvorum.node.storage.log.DiskLog;
 import io.kvorum.node.storage.log.SegmentDirectory;
 import java.util.Optional;
@@ -71,8 +70,8 @@ final class MemberRecovery {
   }
 
   private static DiskLog openLog(MemberConfig config, KvStateMachine kv, DiskReserve reserve) {
-    var files = new SegmentDirectory(config.directories().log(), () -> reserve.makeRoomFor(0));
-    var options = LogOptions.forDisk(DiskSpace.of(config.directories().log()).totalBytes());
+    var files = new SegmentDirectory(config.directories().log(), reserve::awaitRoom);
+    var options = LogOptions.forDisk(DiskReserve.diskOf(config.directories().log()));
     var identity = new LogIdentity(config.identity().clusterId(), config.identity().memberId());
     if (DiskLog.isIn(config.directories().log())) {
       return DiskLog.open(files, options, identity);

@@ -58,6 +58,7 @@ final class PeerComponents {
             port,
             local.raft,
             local.backend.counters(),
+            storage.budget,
             new PeerNetwork.Hooks(removed, this::drainForPeer, snapshotSender::isReading));
     departure =
         new Departure(

@@ -115,7 +115,7 @@ final class PipelineComponents {
   private Compaction newCompaction() {
     return new Compaction(
         storage.stateHolder.current().store(),
-        () -> Math.max(0, storage.disk.latest().spareBytes()),
+        () -> Math.max(0, storage.budget.usable().spareBytes()),
         hold -> ArchiveDriver.reportBroken(hold, local.backend.counters()));
   }
 

@@ -1,11 +1,12 @@
 package io.kvorum.node.server.member;
 
+import io.kvorum.node.core.disk.DiskBudget;
+import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.datadir.StateHolder;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.pipeline.LatestView;
 import io.kvorum.node.server.pipeline.space.MemberDisk;
 import io.kvorum.node.storage.disk.DiskReserve;
-import io.kvorum.node.storage.disk.DiskSpace;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
 import java.util.function.Consumer;
 
@@ -14,6 +15,7 @@ final class StorageComponents {
   final DiskReserve reserve;
   final StateHolder stateHolder;
   final MemberRecovery.Recovered recovered;
+  final DiskBudget budget;
   final MemberDisk disk;
   final LatestView views;
 
@@ -25,10 +27,11 @@ final class StorageComponents {
     reserve.makeRoomForStart();
     StoreSettings settings =
         StoreSettings.forMember(config.memoryRequestBytes(), heapBytes)
-            .onDisk(DiskSpace.of(config.directories().state()).totalBytes(), reserve::makeRoomFor);
+            .onDisk(DiskReserve.diskOf(config.directories().state()), reserve);
     stateHolder = new StateHolder(config.directories().state(), settings, failed::accept);
     recovered = recover(config, stateHolder, reserve);
-    disk = new MemberDisk(config.directories(), stateHolder, reserve);
+    budget = new DiskBudget(new MemberId(config.identity().memberId()));
+    disk = new MemberDisk(config.directories(), stateHolder, reserve, budget);
     views = new LatestView(stateHolder.current().kv().view());
   }
 
@@ -45,7 +48,7 @@ final class StorageComponents {
   void close(boolean graceful) {
     recovered.log().close();
     views.close();
-    if (graceful) {
+    if (graceful && !budget.isOutOfRoom()) {
       stateHolder.current().store().flush();
     }
     stateHolder.close();

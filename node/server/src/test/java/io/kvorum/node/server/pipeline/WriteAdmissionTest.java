@@ -10,6 +10,7 @@ import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Cluster;
@@ -58,6 +59,16 @@ final class WriteAdmissionTest {
   private boolean hasClientLeft;
 
   static final class AmpleSpace implements WriteAdmission.Space {
+    @Override
+    public boolean mustCharge(Command command) {
+      return false;
+    }
+
+    @Override
+    public boolean maybeCharge(Command command, ReadView view) {
+      return true;
+    }
+
     @Override
     public @Nullable ApiError rejection(Command command) {
       return null;

@@ -3,12 +3,16 @@ package io.kvorum.node.storage.disk;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 
+import io.kvorum.node.core.disk.DiskBudget;
+import io.kvorum.node.core.disk.DiskBudget.Disk;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,17 +24,17 @@ import org.slf4j.LoggerFactory;
 public final class DiskReserve {
   private static final Logger LOG = LoggerFactory.getLogger(DiskReserve.class);
 
-  /// Enough for a start.
-  private static final long MIN_BYTES = 3 << 20;
-
-  /// Enough for a flush of the default size, and a RocksDB compaction.
-  private static final long MAX_BYTES = 128 << 20;
-
   private static final int STEP_BYTES = 1 << 20;
   private static final int MAX_STEPS_AT_ONCE = 4;
+  private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  /// A writer counts as waiting for this long after its last attempt.
+  private static final long WAITING_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private final Path directory;
   private final Path file;
+  private volatile long waitedNanos = System.nanoTime() - WAITING_NANOS;
+  private volatile boolean isClosed;
 
   /// @param directory any directory on the same disk
   public DiskReserve(Path file, Path directory) {
@@ -38,15 +42,21 @@ public final class DiskReserve {
     this.directory = directory;
   }
 
+  /// Measures the file system of a directory.
+  public static Disk diskOf(Path directory) {
+    long totalBytes = directory.toFile().getTotalSpace();
+    return totalBytes <= 0 ? Disk.PLENTY : new Disk(directory.toFile().getUsableSpace(), totalBytes);
+  }
+
   /// What a running member can get.
   public long bytes() {
-    return Math.max(0, file.toFile().length() - MIN_BYTES);
+    return Math.max(0, file.toFile().length() - DiskBudget.START_BYTES);
   }
 
   /// Grows a little towards the size that a state needs, if the disk has room.
   public synchronized void maybeGrow(long stateBytes) {
-    DiskSpace disk = DiskSpace.of(directory);
-    long wanted = Math.min(MIN_BYTES + 2 * stateBytes, Math.min(MAX_BYTES, disk.marginBytes()));
+    Disk disk = diskOf(directory);
+    long wanted = disk.reserveBytes(stateBytes);
     long steps = Math.min(wanted - file.toFile().length(), disk.spareBytes()) / STEP_BYTES;
     try {
       for (int i = 0; i < Math.min(steps, MAX_STEPS_AT_ONCE); i++) {
@@ -62,19 +72,46 @@ public final class DiskReserve {
 
   /// Gives up as much as the disk lacks for this many more bytes and a flush.
   public synchronized void makeRoomFor(long bytes) {
-    DiskSpace disk = DiskSpace.of(directory);
+    Disk disk = diskOf(directory);
     long lacking = bytes + disk.flushBytes() - disk.freeBytes();
     if (lacking > 0) {
-      shrinkTo(Math.max(MIN_BYTES, file.toFile().length() - lacking));
+      shrinkTo(Math.max(DiskBudget.START_BYTES, file.toFile().length() - lacking));
     }
   }
 
-  /// Gives up as much as a start needs.
+  /// Gives up as much as a start needs, and waits until the state can be opened.
   public void makeRoomForStart() {
     makeRoomFor(0);
-    if (DiskSpace.of(directory).freeBytes() < MIN_BYTES) {
+    if (diskOf(directory).freeBytes() < DiskBudget.START_BYTES) {
       shrinkTo(0);
     }
+    while (diskOf(directory).freeBytes() < STEP_BYTES && awaitRoom()) {
+      // An exit would only lead to the next start.
+    }
+  }
+
+  /// Makes room after a write has found none, or else pauses. Returns whether to try again.
+  public boolean awaitRoom() {
+    long before = bytes();
+    makeRoomFor(0);
+    if (bytes() == before) {
+      if (!isAwaited()) {
+        LOG.warn("the member waits for disk space; free some, or enlarge the volume");
+      }
+      waitedNanos = System.nanoTime();
+      LockSupport.parkNanos(RETRY_NANOS);
+    }
+    return !isClosed;
+  }
+
+  /// Whether a writer waits for room.
+  public boolean isAwaited() {
+    return System.nanoTime() - waitedNanos < WAITING_NANOS;
+  }
+
+  /// Lets the writes that wait fail, so that the member can stop.
+  public void close() {
+    isClosed = true;
   }
 
   private synchronized void shrinkTo(long bytes) {

@@ -8,7 +8,7 @@ import io.kvorum.node.core.log.DiskFailedException;
 import io.kvorum.node.core.log.DiskFullException;
 import io.kvorum.node.core.log.SegmentFile;
 import io.kvorum.node.core.log.SegmentFiles;
-import io.kvorum.node.storage.disk.DiskSpace;
+import io.kvorum.node.storage.disk.DiskReserve;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -25,6 +25,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /// A directory of the file system. Threads that use its files must not be interrupted, because an
@@ -37,27 +38,27 @@ public final class SegmentDirectory implements SegmentFiles {
 
   private final Path directory;
   private final boolean writable;
-  private final Runnable beforeWriting;
+  private final BooleanSupplier awaitRoom;
 
   /// The directory must exist.
   public SegmentDirectory(Path directory) {
-    this(directory, () -> {});
+    this(directory, () -> false);
   }
 
-  /// @param beforeWriting called before a file is created, to make room on a full disk
-  public SegmentDirectory(Path directory, Runnable beforeWriting) {
-    this(directory, true, beforeWriting);
+  /// @param awaitRoom see [#awaitRoom()]
+  public SegmentDirectory(Path directory, BooleanSupplier awaitRoom) {
+    this(directory, true, awaitRoom);
   }
 
-  private SegmentDirectory(Path directory, boolean writable, Runnable beforeWriting) {
-    this.beforeWriting = beforeWriting;
+  private SegmentDirectory(Path directory, boolean writable, BooleanSupplier awaitRoom) {
+    this.awaitRoom = awaitRoom;
     this.directory = directory;
     this.writable = writable;
   }
 
   /// A directory whose files are opened for reading only, as on a read-only mount.
   public static SegmentDirectory forReading(Path directory) {
-    return new SegmentDirectory(directory, false, () -> {});
+    return new SegmentDirectory(directory, false, () -> false);
   }
 
   @Override
@@ -76,12 +77,16 @@ public final class SegmentDirectory implements SegmentFiles {
 
   @Override
   public boolean hasRoomFor(long bytes) {
-    return DiskSpace.of(directory).freeBytes() >= bytes;
+    return DiskReserve.diskOf(directory).freeBytes() >= bytes;
+  }
+
+  @Override
+  public boolean awaitRoom() {
+    return awaitRoom.getAsBoolean();
   }
 
   @Override
   public SegmentFile create(String name) {
-    beforeWriting.run();
     return open("create", name, READ, WRITE, CREATE_NEW);
   }
 

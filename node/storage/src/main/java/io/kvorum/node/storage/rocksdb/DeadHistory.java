@@ -21,9 +21,6 @@ import org.rocksdb.TableProperties;
 final class DeadHistory implements AutoCloseable {
   private static final long MIN_BYTES = 4 << 20;
 
-  /// NOSPACE ends with less free space than this, so dead rows never keep it raised.
-  private static final long MIN_FREE_BYTES = 2L << 30;
-
   private final RocksStore store;
   private final CompactRangeOptions how =
       new CompactRangeOptions().setExclusiveManualCompaction(false);
@@ -46,14 +43,8 @@ final class DeadHistory implements AutoCloseable {
     this.store = store;
   }
 
-  /// The limit is lower once the state nears the size at which no snapshot fits beside it.
-  static long limit(long retainedBytes, long stateBytes, long freeBytes) {
-    long share = retainedBytes / (freeBytes < stateBytes * 3 / 2 ? 8 : 2);
-    return Math.max(MIN_BYTES, Math.min(share, freeBytes - MIN_FREE_BYTES));
-  }
-
   /// Whether [#reclaim] should run. It looks at no file of HISTORY.
-  boolean mayExceedLimit(long freeBytes) throws RocksDBException {
+  boolean mayExceedLimit(long limitBytes) throws RocksDBException {
     RocksDB db = store.db();
     if (readAt != db.getLatestSequenceNumber()) {
       readAt = db.getLatestSequenceNumber();
@@ -71,7 +62,7 @@ final class DeadHistory implements AutoCloseable {
         readAt = -1;
       }
     }
-    limit = limit(sizes.retained().cost(), store.bytesOnDisk(), freeBytes);
+    limit = Math.max(MIN_BYTES, limitBytes);
     return unseen - freed > limit;
   }
 

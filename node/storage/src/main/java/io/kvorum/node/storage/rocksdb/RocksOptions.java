@@ -63,20 +63,10 @@ final class RocksOptions implements AutoCloseable {
   /// the log's sync never queues behind a whole file, and a faster disk still compacts faster.
   private static final long IO_BYTES = 512 << 10;
 
-  /// The sizes of files and levels are meant for a disk of this size or more. On a smaller one they
-  /// shrink with it, because a compaction needs room for a copy of all the files that it reads.
-  static final long LARGE_DISK_BYTES = 4L << 30;
-
-  private static final int FILES_PER_DISK = 128;
-  private static final int FILES_OF_FIRST_LEVEL = 4;
+  private static final long FILE_BYTES = 32 << 20;
 
   /// A file of keys may be nearly all index, and that must fit in the cache.
   private static final int FILES_PER_CACHE = 3;
-
-  /// On a small disk, writes slow down and stop when this many flushed files are not compacted yet.
-  private static final int MANY_LEVEL0_FILES = 8;
-
-  private static final int MAX_LEVEL0_FILES = 12;
 
   private static final int KEPT_LOG_FILES = 2;
   private static final long LOG_FILE_BYTES = 4 << 20;
@@ -132,14 +122,12 @@ final class RocksOptions implements AutoCloseable {
     families.add(
         new ColumnFamilyDescriptor(
             RocksDB.DEFAULT_COLUMN_FAMILY,
-            family(settings, CompressionType.NO_COMPRESSION, eager(DELETION_TRIGGER))));
+            family(settings, CompressionType.NO_COMPRESSION, eager())));
     for (Space space : Space.values()) {
-      // Only a compaction deletes history, and a few of its deletions may free large values.
-      long deletions = space == Space.HISTORY ? 1 : DELETION_TRIGGER;
       ColumnFamilyOptions family =
-          space == Space.HISTORY && settings.diskBytes() >= LARGE_DISK_BYTES
+          space == Space.HISTORY
               ? lazyHistory(settings)
-              : family(settings, compression(space), eager(deletions));
+              : family(settings, compression(space), eager());
       if (space == Space.HISTORY) {
         // Only rows that exist are looked up. Filters let a read pass the files of deletions.
         family.setOptimizeFiltersForHits(true);
@@ -237,29 +225,20 @@ final class RocksOptions implements AutoCloseable {
             .setCacheIndexAndFilterBlocks(true)
             .setPinL0FilterAndIndexBlocksInCache(true)
             .setFilterPolicy(own(new BloomFilter(BLOOM_BITS)));
-    long fileBytes = Math.min(settings.diskBytes(), LARGE_DISK_BYTES) / FILES_PER_DISK;
-    family
+    return family
         .setTableFormatConfig(table)
         .setCompressionType(compression)
         .setWriteBufferSize(settings.unflushedBytes())
-        .setTargetFileSizeBase(fileBytes);
-    if (settings.diskBytes() < LARGE_DISK_BYTES) {
-      family
-          .setMaxBytesForLevelBase(FILES_OF_FIRST_LEVEL * fileBytes)
-          .setMaxCompactionBytes(2 * FILES_OF_FIRST_LEVEL * fileBytes)
-          .setLevel0SlowdownWritesTrigger(MANY_LEVEL0_FILES)
-          .setLevel0StopWritesTrigger(MAX_LEVEL0_FILES);
-    }
-    return family;
+        .setTargetFileSizeBase(FILE_BYTES);
   }
 
   /// Only `Options` has a setter for the trigger, so the column family's options are derived from
   /// it.
-  private ColumnFamilyOptions eager(long deletions) {
+  private ColumnFamilyOptions eager() {
     TablePropertiesCollectorFactory trigger =
         own(
             TablePropertiesCollectorFactory.NewCompactOnDeletionCollectorFactory(
-                DELETION_WINDOW, deletions, DELETION_RATIO));
+                DELETION_WINDOW, DELETION_TRIGGER, DELETION_RATIO));
     var options = own(new Options(db, namedOptions(0)));
     options.setTablePropertiesCollectorFactory(List.of(trigger));
     return own(new ColumnFamilyOptions(options));

@@ -1,8 +1,6 @@
 package io.kvorum.node.storage.rocksdb;
 
 import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.kv.model.Bytes;
-import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.WouldWaitException;
 import java.io.File;
@@ -15,12 +13,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractEventListener;
 import org.rocksdb.Checkpoint;
@@ -32,13 +27,10 @@ import org.rocksdb.FlushJobInfo;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.Options;
 import org.rocksdb.PerfContext;
-import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.SizeApproximationFlag;
-import org.rocksdb.Slice;
 import org.rocksdb.SstFileReader;
 import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
@@ -61,14 +53,6 @@ public final class RocksStore implements KvStore {
 
   /// Readers finish within their requests; one that does not is a bug worth stopping for.
   private static final long CLOSE_TIMEOUT_MILLIS = 30_000;
-
-  /// How long a write waits for room on a full disk. RocksDB looks for room every five seconds.
-  private static final long FULL_DISK_WAIT_NANOS = TimeUnit.SECONDS.toNanos(30);
-
-  private static final long FULL_DISK_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-
-  /// Stands for the end of a range that has none.
-  private static final byte[] LAST_KEY = {-1, -1, -1, -1, -1, -1, -1, -1};
 
   /// Less unflushed data is not worth an early flush.
   private static final long MIN_EARLY_FLUSH_BYTES = 4 << 20;
@@ -108,9 +92,7 @@ public final class RocksStore implements KvStore {
   private final ReadOptions persisted = new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER);
   private final RocksReader latest;
   private final DeadHistory deadHistory = new DeadHistory(this);
-  private final AtomicLong backgroundErrors = new AtomicLong();
   private volatile boolean isCompacting;
-  private volatile long compactionLimitBytes;
   final Queue<WriteBatch> spareBatches = new ArrayBlockingQueue<>(1);
 
   private RocksStore(
@@ -269,19 +251,16 @@ public final class RocksStore implements KvStore {
     void run() throws RocksDBException;
   }
 
-  /// Repeats a write for a while if the disk is full.
+  /// Repeats a write while the disk is full. RocksDB looks for room every five seconds.
   private void awaitingRoom(Write write) throws RocksDBException {
-    long began = System.nanoTime();
     while (true) {
       try {
         write.run();
         return;
       } catch (RocksDBException e) {
-        if (!mayPass(e) || System.nanoTime() - began > FULL_DISK_WAIT_NANOS) {
+        if (!mayPass(e) || !events.settings.awaitRoom().getAsBoolean()) {
           throw e;
         }
-        events.beforeWriting.accept(events.unflushedBytes());
-        LockSupport.parkNanos(FULL_DISK_PAUSE_NANOS);
       }
     }
   }
@@ -333,7 +312,11 @@ public final class RocksStore implements KvStore {
   private void flush(boolean wait) {
     users.enter();
     try (var how = new FlushOptions().setWaitForFlush(wait).setAllowWriteStall(false)) {
-      awaitingRoom(() -> db.flush(how, families));
+      if (wait) {
+ awaitingRoom(() -> db.flush(how, families));
+} else {
+db.flush(how, families);
+}
     } catch (RocksDBException e) {
       // A flush that nobody waits for is only an attempt to gain space.
       if (wait || !mayPass(e)) {
@@ -372,19 +355,9 @@ public final class RocksStore implements KvStore {
     return events.fileBytes + events.unflushedBytes();
   }
 
-  /// The size of the table files that are not part of the state: the output of running compactions,
-  /// and the input of those that have just ended. It lists the directory.
-  public long temporaryBytes() {
-    users.enter();
-    try {
-      File[] tables = new File(db.getName()).listFiles(file -> isTable(file.toPath()));
-      long all = tables == null ? 0 : Arrays.stream(tables).mapToLong(File::length).sum();
-      return Math.max(0, all - db.getAggregatedLongProperty("rocksdb.live-sst-files-size"));
-    } catch (RocksDBException e) {
-      throw failed("ask for the size of the files", e);
-    } finally {
-      users.leave();
-    }
+  /// What the next flush writes, before compression.
+  public long unflushedBytes() {
+    return events.unflushedBytes();
   }
 
   /// How many compactions have ended. Each leaves files that only open iterators still use.
@@ -393,39 +366,25 @@ public final class RocksStore implements KvStore {
   }
 
   /// Starts no compaction that needs more disk space than this. It would take the space of a flush.
-  /// If that has stopped a compaction since the last call, smaller ones are tried in the
-  /// background. So is [DeadHistory] reclaimed. Only one thread calls this.
-  public void limitCompactions(long bytes) {
+  /// It also has [DeadHistory] beyond its limit reclaimed. Only one thread calls this.
+  public void limitCompactions(long bytes, long deadHistoryBytes) {
     users.enter();
     try {
       options.limitCompactions(bytes);
-      compactionLimitBytes = bytes;
-      if (isCompacting) {
-        return;
-      }
-      long errors = db.getLongProperty("rocksdb.background-errors");
-      if (errors != backgroundErrors.getAndSet(errors)) {
-        startCompacting(this::compactFileByFile);
-      } else if (events.compactionsMayWait && deadHistory.mayExceedLimit(bytes)) {
-        startCompacting(deadHistory::reclaim);
+      if (!isCompacting && deadHistory.mayExceedLimit(deadHistoryBytes) && users.maybeEnter()) {
+        isCompacting = true;
+        Thread.ofPlatform().name("file-compaction").daemon().start(this::reclaimDeadHistory);
       }
     } catch (RocksDBException e) {
-      throw failed("ask for failed compactions", e);
+      throw failed("ask for the oldest snapshot", e);
     } finally {
       users.leave();
     }
   }
 
-  private void startCompacting(Write compactions) {
-    if (users.maybeEnter()) {
-      isCompacting = true;
-      Thread.ofPlatform().name("file-compaction").daemon().start(() -> compactFiles(compactions));
-    }
-  }
-
-  private void compactFiles(Write compactions) {
+  private void reclaimDeadHistory() {
     try {
-      compactions.run();
+      deadHistory.reclaim();
     } catch (RocksDBException e) {
       // Otherwise the disk is full or the store is closing. A failed disk stops the next write.
       if (e.getStatus() != null && e.getStatus().getCode() == Status.Code.Corruption) {
@@ -433,36 +392,6 @@ public final class RocksStore implements KvStore {
       }
     } finally {
       isCompacting = false;
-      users.leave();
-    }
-  }
-
-  private void compactFileByFile() throws RocksDBException {
-    for (ColumnFamilyHandle family : families) {
-      SingleFileCompactions.run(db, family, this::maybeMakeRoomForCompaction, events::compacted);
-    }
-  }
-
-  private boolean maybeMakeRoomForCompaction(long bytes) {
-    boolean fits = bytes <= compactionLimitBytes && !users.isEnding();
-    if (fits) {
-      events.beforeWriting.accept(bytes);
-    }
-    return fits;
-  }
-
-  /// Estimates the disk space of the current versions of a range of keys, flushed or not.
-  public long bytesOnDisk(KeyRange keys) {
-    Bytes end = keys.end();
-    users.enter();
-    try (var from = new Slice(keys.start().array());
-        var to = new Slice(end == null ? LAST_KEY : end.array())) {
-      return db.getApproximateSizes(
-              family(Space.LIVE),
-              List.of(new Range(from, to)),
-              SizeApproximationFlag.INCLUDE_FILES,
-              SizeApproximationFlag.INCLUDE_MEMTABLES)[0];
-    } finally {
       users.leave();
     }
   }
@@ -614,12 +543,7 @@ public final class RocksStore implements KvStore {
     private volatile long fileBytes;
     private final AtomicLong compactions = new AtomicLong();
     private final AtomicLong skippedRows = new AtomicLong();
-
-    private final LongConsumer beforeWriting;
-
-    /// Compactions come in bursts after an MVCC compaction, and would take the CPU from clients. On
-    /// a small disk they cannot wait.
-    private final boolean compactionsMayWait;
+    private final StoreSettings settings;
 
     Events(StoreSettings settings) {
       super(
@@ -627,8 +551,7 @@ public final class RocksStore implements KvStore {
           EnabledEventCallback.ON_FLUSH_BEGIN,
           EnabledEventCallback.ON_FLUSH_COMPLETED,
           EnabledEventCallback.ON_COMPACTION_COMPLETED);
-      beforeWriting = settings.beforeWriting();
-      compactionsMayWait = settings.diskBytes() >= RocksOptions.LARGE_DISK_BYTES;
+      this.settings = settings;
     }
 
     void written(long bytes) {
@@ -642,16 +565,17 @@ public final class RocksStore implements KvStore {
     @Override
     public void onFlushBegin(RocksDB db, FlushJobInfo info) {
       writtenAtFlush = written.get();
-      beforeWriting.accept(unflushedBytes());
+      settings.beforeWriting().accept(unflushedBytes());
     }
 
     @Override
     public void onCompactionBegin(RocksDB db, CompactionJobInfo info) {
+      // Compactions come in bursts after an MVCC compaction, and would take the CPU from clients.
       // Such a compaction runs on RocksDB's own thread, which keeps the priority.
-      if (compactionsMayWait && info.compactionReason() != CompactionReason.kLevelL0FilesNum) {
+      if (info.compactionReason() != CompactionReason.kLevelL0FilesNum) {
         ThreadPriority.lowerCurrent();
       }
-      beforeWriting.accept(
+      settings.beforeWriting().accept(
           info.inputFiles().stream().mapToLong(file -> new File(file).length()).sum());
     }
 
@@ -664,10 +588,6 @@ public final class RocksStore implements KvStore {
 
     @Override
     public void onCompactionCompleted(RocksDB db, CompactionJobInfo info) {
-      compacted();
-    }
-
-    void compacted() {
       compactions.incrementAndGet();
       filesChanged.set(true);
     }

@@ -1,5 +1,8 @@
 package io.kvorum.node.storage.rocksdb;
 
+import io.kvorum.node.core.disk.DiskBudget.Disk;
+import io.kvorum.node.storage.disk.DiskReserve;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 
 /// The store's off-heap memory limits, for cached file blocks and for unflushed data. While a flush
@@ -8,18 +11,14 @@ import java.util.function.LongConsumer;
 /// @param blockCacheBytes the cache of file blocks, their indexes and filters included
 /// @param unflushedBytes the amount of unflushed data that starts a flush
 /// @param maxOpenFiles how many files the store keeps open
-/// @param diskBytes the size of the disk; a small one gets small files and compactions
 /// @param beforeWriting told the size of files before they are written, to make room on a full disk
-
+/// @param awaitRoom pauses after a write has found the disk full, and tells whether to try again
 public record StoreSettings(
     long blockCacheBytes,
     long unflushedBytes,
     int maxOpenFiles,
-    long diskBytes,
-    LongConsumer beforeWriting) {
-
-  /// A flush takes at most one part in this many of the disk.
-  private static final int FLUSHES_PER_DISK = 64;
+    LongConsumer beforeWriting,
+    BooleanSupplier awaitRoom) {
 
   private static final long MEBIBYTE = 1 << 20;
   private static final int DEFAULT_OPEN_FILES = 1_024;
@@ -71,18 +70,18 @@ public record StoreSettings(
   }
 
   public StoreSettings(long blockCacheBytes, long unflushedBytes) {
-    this(blockCacheBytes, unflushedBytes, DEFAULT_OPEN_FILES, Long.MAX_VALUE, _ -> {});
+    this(blockCacheBytes, unflushedBytes, DEFAULT_OPEN_FILES, _ -> {}, () -> false);
   }
 
   /// Returns a copy with another limit on open files.
   public StoreSettings withMaxOpenFiles(int files) {
-    return new StoreSettings(blockCacheBytes, unflushedBytes, files, diskBytes, beforeWriting);
+    return new StoreSettings(blockCacheBytes, unflushedBytes, files, beforeWriting, awaitRoom);
   }
 
-  /// Returns a copy that fits a disk of this size.
-  public StoreSettings onDisk(long totalBytes, LongConsumer makeRoom) {
-    long unflushed = Math.clamp(totalBytes / FLUSHES_PER_DISK, MEBIBYTE, unflushedBytes);
-    return new StoreSettings(blockCacheBytes, unflushed, maxOpenFiles, totalBytes, makeRoom);
+  /// Returns a copy for a member's disk.
+  public StoreSettings onDisk(Disk disk, DiskReserve reserve) {
+    long unflushed = Math.clamp(disk.fileBytes(), MEBIBYTE, unflushedBytes);
+    return new StoreSettings(blockCacheBytes, unflushed, maxOpenFiles, reserve::makeRoomFor, reserve::awaitRoom);
   }
 
   public StoreSettings {

@@ -2,6 +2,7 @@ package io.kvorum.node.storage.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.core.disk.DiskBudget.Disk;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.Compaction;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
@@ -10,6 +11,7 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.read.HistoryWalk;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.testkit.Await;
 import java.nio.file.Path;
@@ -103,7 +105,7 @@ final class CompactionWorkTest {
     try (ReadView _ = kv.view()) {
       compact();
       store.defragment();
-      store.limitCompactions(SHORT);
+      limitCompactions(SHORT);
       assertThat(store.users().now()).as("no compaction starts in vain").isOne();
       assertThat(store.bytesOnDisk()).isGreaterThan(8 << 20);
     }
@@ -112,9 +114,9 @@ final class CompactionWorkTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"50000, 4000", "14000, 1000", "2548, 500", "600, 4"})
+  @CsvSource({"50000, 4000", "14000, 1000", "2548, 500", "2048, 0"})
   void limit_fallsWithTheFreeSpace(long freeMebibytes, long limitMebibytes) {
-    assertThat(DeadHistory.limit(8_000L << 20, 10_000L << 20, freeMebibytes << 20))
+    assertThat(new Disk(freeMebibytes << 20, 1L << 40).deadHistoryBytes(8_000L << 20, 10_000L << 20))
         .isEqualTo(limitMebibytes << 20);
   }
 
@@ -137,13 +139,19 @@ final class CompactionWorkTest {
     assertThat(new Compaction(store).step(Integer.MAX_VALUE)).isFalse();
   }
 
+  private void limitCompactions(long freeBytes) {
+    long retained = AppliedState.read(store.latest()).sizes().retained().cost();
+    store.limitCompactions(
+        freeBytes, new Disk(freeBytes, 1L << 40).deadHistoryBytes(retained, store.bytesOnDisk()));
+  }
+
   private void settle(long freeBytes) {
     store.flush();
     Await.until(
         "the compactions end",
         Duration.ofMinutes(2),
         () -> {
-          store.limitCompactions(freeBytes);
+          limitCompactions(freeBytes);
           return store.users().now() == 0
               && store.db().getAggregatedLongProperty("rocksdb.compaction-pending") == 0
               && store.db().getLongProperty("rocksdb.num-running-compactions") == 0;

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.node.core.disk.DiskBudget.Disk;
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.store.KvStore;
@@ -140,12 +141,10 @@ final class RocksStoreTest {
       put(store, "b", "newer");
       store.defragment();
       assertThat(tableFiles()).isGreaterThan(files);
-      assertThat(store.temporaryBytes()).isPositive();
       assertThat(cursor.next()).isTrue();
 
       assertThat(cursor.value()).isEqualTo(bytes("b"));
       Await.until("the old file is gone", Duration.ofMinutes(1), () -> tableFiles() == files);
-      assertThat(store.temporaryBytes()).isZero();
     }
     store.close();
   }
@@ -173,10 +172,8 @@ final class RocksStoreTest {
 
   @Test
   void deletedRows_leaveADiskThatHasNoRoomForOneLargeCompaction() {
-    RocksStore store =
-        RocksStore.open(
-            directory.resolve("db"), RocksFixture.SMALL.onDisk(64 << 20, _ -> {}), _ -> {});
-    store.limitCompactions(1);
+    RocksStore store = RocksStore.open(directory.resolve("db"), RocksFixture.SMALL, _ -> {});
+    store.limitCompactions(1, 0);
     var random = new SplittableRandom(1);
     KvStore.Batch deletions = store.newBatch();
     for (int file = 0; file < 6; file++) {
@@ -199,7 +196,7 @@ final class RocksStoreTest {
         "the rows are gone",
         Duration.ofMinutes(1),
         () -> {
-          store.limitCompactions(4_500_000);
+          store.limitCompactions(new Disk(4_500_000, 4L << 30).compactionBytes(0), 0);
           return store.bytesOnDisk() < 100_000;
         });
     store.close();

@@ -14,6 +14,7 @@ import io.kvorum.node.server.pipeline.PendingCall;
 import io.kvorum.node.server.pipeline.RaftStage;
 import io.kvorum.node.server.status.MemberCounters;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 
 /// Ticks the lessor on the Raft loop and proposes what is due.
 ///
@@ -25,18 +26,20 @@ public final class LeaseDriver {
   private final RequestIds ids;
   private final LatestView views;
   private final MemberCounters counters;
+  private final BiConsumer<Command, Runnable> ifDiskHasRoom;
 
   public LeaseDriver(
       RaftStage raftStage,
       Lessor lessor,
       RequestIds ids,
       LatestView views,
-      MemberCounters counters) {
+      MemberCounters counters, BiConsumer<Command, Runnable> ifDiskHasRoom) {
     this.raftStage = raftStage;
     this.lessor = lessor;
     this.ids = ids;
     this.views = views;
     this.counters = counters;
+    this.ifDiskHasRoom = ifDiskHasRoom;
   }
 
   public void start() {
@@ -66,7 +69,8 @@ public final class LeaseDriver {
     for (Command command : due.commands()) {
       long id = ids.next();
       byte[] encoded = CommandCodec.encode(id, proposed(command));
-      raftStage.submit(new Request.Proposal(id, encoded, due.term(), new Counted()));
+      var proposal = new Request.Proposal(id, encoded, due.term(), new Counted());
+      ifDiskHasRoom.accept(command, () -> raftStage.submit(proposal));
     }
   }
 

@@ -190,8 +190,7 @@ public final class StateComparison {
       return;
     }
     for (Alarm alarm : alarms) {
-      if ((alarm.type() == Alarm.Type.CORRUPT_MEMBER
-              || alarm.type() == Alarm.Type.NO_SPACE_MEASURED)
+      if (alarm.type() == Alarm.Type.CORRUPT_MEMBER
           && raft.cluster().isRemoved(new MemberId(alarm.memberId()))) {
         propose(Alarm.Action.DEACTIVATE, alarm, () -> {});
       }

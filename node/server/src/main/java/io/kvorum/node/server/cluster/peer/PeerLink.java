@@ -3,6 +3,7 @@ package io.kvorum.node.server.cluster.peer;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.kvorum.node.core.disk.DiskBudget.Disk;
 import io.kvorum.node.core.health.Report;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Message;
@@ -122,9 +123,9 @@ final class PeerLink {
     };
   }
 
-  void report(Report report) {
+  void report(Report report, Disk disk) {
     reported = true;
-    control.sendSign(MessageBatch.newBuilder().setHealth(PeerCodec.writeReport(report)).build());
+    control.sendSign(MessageBatch.newBuilder().setHealth(PeerCodec.writeReport(report)).setDiskFreeBytes(disk.freeBytes()).setDiskTotalBytes(disk.totalBytes()).build());
   }
 
   void flush() {

@@ -1,6 +1,7 @@
 package io.kvorum.node.server.cluster.peer;
 
 import io.grpc.ServerInterceptors;
+import io.kvorum.node.core.disk.DiskBudget;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.PeerSender;
@@ -54,6 +55,7 @@ public final class PeerNetwork {
       PeerPort port,
       RaftStatus raft,
       MemberCounters counters,
+      DiskBudget disks,
       Hooks hooks) {
     this.raftStage = raftStage;
     this.port = port;
@@ -68,7 +70,7 @@ public final class PeerNetwork {
         () -> new WitnessSearch(toClientPorts, raft, () -> raftStage.post(Replica::witnessed));
     transport =
         new PeerTransport(
-            self, raftStage, channels, counters, hooks.onRemoved(), hooks.snapshotReaders());
+            self, raftStage, channels, counters, disks, hooks.onRemoved(), hooks.snapshotReaders());
     leaderClient =
         new LeaderClient(raftStage, transport, channels, config.timing().requestTimeoutMillis());
   }

@@ -149,6 +149,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     public void onNext(MessageBatch batch) {
       transport.recordReceived(sender.from(), batch.getSerializedSize());
       if (!rejected && batch.hasHealth()) {
+        transport.recordDisk(sender.from(), batch.getDiskFreeBytes(), batch.getDiskTotalBytes());
         raftStage.reported(sender.from(), PeerCodec.readReport(batch.getHealth()));
       }
       if (rejected || batch.getEnvelopesCount() == 0) {

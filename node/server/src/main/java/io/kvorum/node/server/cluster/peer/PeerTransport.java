@@ -1,6 +1,7 @@
 package io.kvorum.node.server.cluster.peer;
 
 import io.grpc.Metadata;
+import io.kvorum.node.core.disk.DiskBudget;
 import io.kvorum.node.core.health.Report;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Message;
@@ -35,6 +36,7 @@ public final class PeerTransport implements PeerSender {
   private final RaftStage raftStage;
   private final PeerChannels channels;
   private final MemberCounters counters;
+  private final DiskBudget disks;
   private final Runnable onRemoved;
   private final Predicate<MemberId> snapshotReaders;
   private final TreeMap<MemberId, PeerLink> links = new TreeMap<>();
@@ -62,12 +64,14 @@ public final class PeerTransport implements PeerSender {
       RaftStage raftStage,
       PeerChannels channels,
       MemberCounters counters,
+      DiskBudget disks,
       Runnable onRemoved,
       Predicate<MemberId> snapshotReaders) {
     this.self = self;
     this.raftStage = raftStage;
     this.channels = channels;
     this.counters = counters;
+    this.disks = disks;
     this.onRemoved = onRemoved;
     this.snapshotReaders = snapshotReaders;
   }
@@ -167,6 +171,10 @@ public final class PeerTransport implements PeerSender {
     }
   }
 
+  void recordDisk(MemberId peer, long freeBytes, long totalBytes) {
+    disks.reported(peer, new DiskBudget.Disk(freeBytes, totalBytes), System.nanoTime());
+  }
+
   /// Records the round-trip time if the message is a heartbeat reply.
   void received(MemberId from, PeerMessage message) {
     PeerLink link = links.get(from);
@@ -196,7 +204,7 @@ public final class PeerTransport implements PeerSender {
   public void report(MemberId to, Report report) {
     PeerLink link = links.get(to);
     if (link != null) {
-      link.report(report);
+      link.report(report, disks.own());
     }
   }
 

@@ -3,6 +3,7 @@ package io.kvorum.node.server.cluster.raftsnapshot;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
+import io.kvorum.node.core.disk.DiskBudget.Disk;
 import io.kvorum.node.core.kv.apply.FeatureLevelException;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.Snapshot;
@@ -20,7 +21,6 @@ import io.kvorum.node.server.cluster.peer.PeerNetwork.SnapshotLine;
 import io.kvorum.node.server.pipeline.RaftStage;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.storage.disk.DiskReserve;
-import io.kvorum.node.storage.disk.DiskSpace;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -53,8 +53,8 @@ public final class SnapshotFetch {
   /// An unfinished snapshot is deleted if no fetch has continued it for this long.
   private static final long KEEP_MINUTES = 10;
 
-  /// A start keeps an unfinished snapshot only if the disk has this many of its margins free.
-  private static final int FREE_MARGINS = 4;
+  /// Each attempt costs the leader a flush, so a snapshot that does not fit pauses this often.
+  private static final int MAX_PAUSES = 150;
 
   private static final long OPEN_SECONDS = 60;
 
@@ -88,8 +88,7 @@ public final class SnapshotFetch {
     this.raftStage = raftStage;
     this.counters = counters;
     this.onFailure = onFailure;
-    DiskSpace disk = DiskSpace.of(directory);
-    boolean hasRoom = disk.freeBytes() > FREE_MARGINS * disk.marginBytes();
+    boolean hasRoom = DiskReserve.diskOf(directory).ampleBytes() > 0;
     clear(name -> hasRoom && name.startsWith(UNFINISHED));
     discardLater();
   }
@@ -212,9 +211,12 @@ public final class SnapshotFetch {
         manifest.getFilesCount(),
         missing.size());
     long bytes = missing.stream().mapToLong(SnapshotFile::getSize).sum();
-    long room = DiskSpace.of(directory).freeBytes() + reserve.bytes();
+    long room = roomBytes();
     if (bytes > room) {
       closeSession(leader, manifest.getSnapshotId());
+      for (int i = 0; i < MAX_PAUSES && bytes > roomBytes() && reserve.awaitRoom(); i++) {
+        // The member is out of room meanwhile.
+      }
       throw new IOException(
           "the snapshot needs %d bytes, but the disk of %s has room for %d; enlarge the volume, or replace the member"
               .formatted(bytes, directory, room));
@@ -227,6 +229,11 @@ public final class SnapshotFetch {
     StateDirectory.sync(directory);
     closeSession(leader, manifest.getSnapshotId());
     return checked(offer, target);
+  }
+
+  private long roomBytes() {
+    Disk disk = DiskReserve.diskOf(directory);
+    return disk.plus(reserve.bytes() - disk.floorBytes()).freeBytes();
   }
 
   private static PeerGrpc.PeerBlockingStub stub(ManagedChannel channel, SnapshotLine line) {
@@ -273,7 +280,7 @@ public final class SnapshotFetch {
     return path;
   }
 
-  public boolean isFetching() {
+  private boolean isFetching() {
     Thread running = worker;
     return running != null && running.isAlive();
   }

@@ -1,6 +1,6 @@
 package io.kvorum.node.server.pipeline.space;
 
-import io.kvorum.node.storage.disk.DiskSpace;
+import io.kvorum.node.core.disk.DiskBudget.Disk;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -35,12 +35,6 @@ final class HistoryPressure {
   /// window, and the rate looks at least as far ahead.
   private static final double SMOOTHING_SHARE = 0.125;
 
-  /// History leaves this many margins of the disk free.
-  private static final double FREE_MARGINS = 1.5;
-
-  /// The state stays within this share of the disk, so that a snapshot fits beside it.
-  private static final double STATE_SHARE = 0.4;
-
   /// History takes more disk space than its size until RocksDB compacts its files.
   private static final double DISK_BYTES_PER_BYTE = 1.5;
 
@@ -69,7 +63,7 @@ final class HistoryPressure {
       long historyBytes,
       long obsoleteBytes,
       long stateBytes,
-      DiskSpace disk) {}
+      Disk disk) {}
 
   /// What to do now.
   ///
@@ -100,7 +94,7 @@ final class HistoryPressure {
     followDisk(nowNanos, usage);
     double budget =
         Math.max(0, Math.min((quotaBytes - usage.liveBytes()) * BUDGET_SHARE, diskBudget));
-    double capacity = Math.min((double) quotaBytes, STATE_SHARE * usage.disk().totalBytes());
+    double capacity = Math.min((double) quotaBytes, (double) usage.disk().maxStateBytes());
     double least = capacity * MIN_BUDGET_SHARE;
     long burst =
         Math.max(0, (long) (Math.max(budget, least) * BURST_SHARE) - bytesSince(old, usage));
@@ -109,12 +103,11 @@ final class HistoryPressure {
   }
 
   private void followDisk(long nowNanos, Usage usage) {
-    DiskSpace disk = usage.disk();
-    double room =
-        Math.min(
-            disk.freeBytes() - FREE_MARGINS * disk.marginBytes(),
-            STATE_SHARE * disk.totalBytes() - usage.stateBytes());
+    Disk disk = usage.disk();
+    long room = Math.min(disk.ampleBytes(), disk.maxStateBytes() - usage.stateBytes());
     double budget = usage.historyBytes() + room / DISK_BYTES_PER_BYTE;
+    // An average that began with a larger disk, or an unknown one, would take too long to fall.
+    diskBudget = Math.min(diskBudget, usage.historyBytes() + (double) disk.maxStateBytes());
     double weight = Math.min(1, (nowNanos - lastNanos) / (windowNanos * SMOOTHING_SHARE));
     diskBudget = Double.isNaN(diskBudget) ? budget : diskBudget + (budget - diskBudget) * weight;
     lastNanos = nowNanos;

@@ -1,9 +1,10 @@
 package io.kvorum.node.server.pipeline.space;
 
-import io.kvorum.node.storage.disk.DiskSpace;
+import io.kvorum.node.core.disk.DiskBudget;
+import io.kvorum.node.core.disk.DiskBudget.Disk;
 import java.util.concurrent.TimeUnit;
 
-/// Decides whether a member's own NOSPACE should be raised. It ends only with clearly more room
+/// Decides whether NOSPACE should be raised. It ends only with clearly more room
 /// than it began with, so that it does not come and go. Any thread may call it.
 final class SpaceAlarm {
   /// Writes wait for this long before a disk counts as full. Trimming the log or a RocksDB
@@ -35,22 +36,31 @@ final class SpaceAlarm {
     lastCauseNanos = nowNanos;
   }
 
-  /// Returns whether the alarm should be raised from now on.
-  ///
+  /// What follows from a measurement.
+  enum Verdict {
+    /// The cluster's disk is full. The members that are short raise the alarm.
+    RAISE,
+    KEEP,
+    END
+  }
+
   /// @param usedBytes what counts against the quota
-  synchronized boolean step(
-      long nowNanos, boolean isRaised, long usedBytes, MemberDisk.Measurement measured) {
-    DiskSpace disk = measured.usable();
+  synchronized Verdict step(long nowNanos, long usedBytes, DiskBudget budget) {
+    Disk disk = budget.cluster();
     if (disk.spareBytes() >= 0) {
       lastRoomNanos = nowNanos;
     }
-    boolean isDiskFull = measured.isNearlyFull() || nowNanos - lastRoomNanos >= GRACE_NANOS;
-    wasDiskFull = isDiskFull || (wasDiskFull && disk.spareBytes() < disk.marginBytes() / 2);
+    boolean isDiskFull = nowNanos - lastRoomNanos >= GRACE_NANOS;
+    wasDiskFull = isDiskFull || (wasDiskFull && disk.ampleBytes() < 0);
     if (wasDiskFull
         || disk.spareBytes() < 0
+        || !budget.hearsQuorum()
         || usedBytes + rejectedBytes > quotaBytes * ENDING_SHARE) {
       lastCauseNanos = nowNanos;
     }
-    return isDiskFull || (isRaised && nowNanos - lastCauseNanos < CALM_NANOS);
+    if (isDiskFull) {
+      return Verdict.RAISE;
+    }
+    return nowNanos - lastCauseNanos < CALM_NANOS ? Verdict.KEEP : Verdict.END;
   }
 }

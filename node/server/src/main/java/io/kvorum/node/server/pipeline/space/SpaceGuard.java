@@ -2,47 +2,44 @@ package io.kvorum.node.server.pipeline.space;
 
 import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.config.Retention;
+import io.kvorum.node.core.disk.DiskBudget;
+import io.kvorum.node.core.disk.DiskBudget.Disk;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.Quota;
 import io.kvorum.node.core.kv.model.V2Command;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.server.api.WriteAdmission;
+import io.kvorum.node.server.pipeline.Gauges;
 import io.kvorum.node.server.pipeline.LatestView;
 import io.kvorum.node.server.pipeline.PendingCall;
 import io.kvorum.node.server.pipeline.Proposer;
 import io.kvorum.node.server.pipeline.scheduling.Allowance;
 import io.kvorum.node.server.pipeline.scheduling.WriteScheduler;
 import io.kvorum.node.server.status.RaftStatus;
-import io.kvorum.node.storage.disk.DiskSpace;
 import io.kvorum.node.transport.rpc.ApiError;
 import java.time.Duration;
-import java.util.concurrent.Executors;
+import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor.DiscardPolicy;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Measures the store and its disk on a thread of its own, and does what [HistoryPressure] and
-/// [SpaceAlarm] decide. Every member does so, because their disks may differ.
+/// Measures the store and its disk on a thread of its own, and does what [DiskBudget],
+/// [HistoryPressure] and [SpaceAlarm] decide.
 public final class SpaceGuard implements WriteAdmission.Space {
   private static final Logger LOG = LoggerFactory.getLogger(SpaceGuard.class);
   private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
   private static final long DEFAULT_QUOTA_BYTES = 2L << 30;
-
-  /// A write reaches the disk several times: in the log, as a value, as history and in RocksDB
-  /// compactions.
-  private static final int WRITE_AMPLIFICATION = 4;
-
-  /// A fetched snapshot is on the disk beside the old state for about this long.
-  private static final long INSTALLATION_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /// An idle member measures only once in this many ticks.
   private static final int TICKS_PER_IDLE_POLL = 20;
@@ -51,31 +48,34 @@ public final class SpaceGuard implements WriteAdmission.Space {
   private final Proposer proposer;
   private final Parts parts;
   private final long quotaBytes;
+  private final DiskBudget budget;
   private final Alarm own;
   private final SpaceAlarm alarm;
   private final @Nullable HistoryPressure pressure;
   private final AtomicBoolean changingAlarm = new AtomicBoolean();
   private final AtomicBoolean compacting = new AtomicBoolean();
   private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("space").daemon().factory());
+      new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().name("space").daemon().factory(), new DiscardPolicy());
+
+  /// Whether the cluster's disk is full. It may have no room to commit the alarm.
+  private volatile boolean isFull;
+
+  private volatile boolean limitsDeletions;
 
   /// Confined to the timer's thread.
   private long lastWrittenBytes;
 
   private long lastAppliedIndex;
   private long idleTicks;
+  private boolean wasShort;
   private long lastPollNanos = System.nanoTime();
-  private long lastFetchNanos = System.nanoTime() - INSTALLATION_NANOS;
 
   /// The parts that the guard works with.
   ///
-  /// @param isFetching whether the member fetches a snapshot
   /// @param freeSpace gives up what the member keeps for others, as far as the disk needs it
   public record Parts(
       LatestView views,
       MemberDisk disk,
-      BooleanSupplier isFetching,
       Runnable freeSpace,
       Consumer<Throwable> onFailure) {}
 
@@ -84,6 +84,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
     this.proposer = proposer;
     this.parts = parts;
     quotaBytes = quotaBytesOf(limits);
+    budget = parts.disk().budget();
     own = new Alarm(raft.memberId(), Alarm.Type.NO_SPACE_MEASURED);
     alarm = new SpaceAlarm(quotaBytes, System.nanoTime());
     pressure =
@@ -102,8 +103,8 @@ public final class SpaceGuard implements WriteAdmission.Space {
   }
 
   /// Starts measuring, and tells the admission each time what may be stored.
-  public void start(WriteAdmission writes) {
-    Runnable poll = () -> reportingFailure(() -> tick(writes));
+  public void start(WriteAdmission writes, Gauges gauges) {
+    Runnable poll = () -> reportingFailure(() -> tick(writes, gauges));
     Timers.after(timer, 0, TimeUnit.MILLISECONDS, () -> reportingFailure(this::recallHistory));
     Timers.after(timer, 0, TimeUnit.MILLISECONDS, poll);
     Timers.every(timer, WriteScheduler.TICK_MILLIS, TimeUnit.MILLISECONDS, poll);
@@ -114,9 +115,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
     if (command instanceof V2Command change && !hasSpaceFor(change)) {
       return ApiError.NO_SPACE;
     }
-    return parts.disk().hasRoomForDeletions(command)
-        ? rejection(Quota.cost(command))
-        : ApiError.DELETION_TOO_LARGE;
+    return rejection(Quota.cost(command));
   }
 
   @Override
@@ -128,10 +127,35 @@ public final class SpaceGuard implements WriteAdmission.Space {
     }
     if (cost > 0 && usedBytes(stats) > quotaBytes - cost) {
       alarm.rejected(cost, System.nanoTime());
-      changeAlarm(Alarm.Action.ACTIVATE, "the store has reached its quota");
+      changeAlarm(Alarm.Action.ACTIVATE, own, "the store has reached its quota");
       return ApiError.NO_SPACE;
     }
     return null;
+  }
+
+  @Override
+  public boolean mustCharge(Command command) {
+    return limitsDeletions && DeletedKeys.mayDelete(command);
+  }
+
+  @Override
+  public boolean maybeCharge(Command command, ReadView view) {
+    return budget.maybeDelete(DeletedKeys.bytesOf(command, view, budget.deletableBytes()));
+  }
+
+  /// Proposes a command of the lessor, unless the disk has no room for it. It then is due again.
+  public void whenCharged(Command command, Runnable propose) {
+    if (!mustCharge(command)) {
+      propose.run();
+      return;
+    }
+    Timers.after(timer, 0, TimeUnit.MILLISECONDS, () -> {
+      try (ReadView view = parts.views().retain()) {
+        if (maybeCharge(command, view)) {
+          propose.run();
+        }
+      }
+    });
   }
 
   /// The quota does not count the v2 tree, but the tree must not fill the disk. Files keep
@@ -139,19 +163,17 @@ public final class SpaceGuard implements WriteAdmission.Space {
   private boolean hasSpaceFor(V2Command command) {
     return command instanceof V2Command.Delete
         || command instanceof V2Command.CompareAndDelete
-        || (!parts.disk().isFull() && parts.disk().storeBytes() / 2 <= quotaBytes);
+        || (!isFull && parts.disk().storeBytes() / 2 <= quotaBytes);
   }
 
-  /// Whether a NOSPACE is raised for a real lack of space. That of a person hides this member's
-  /// own.
+  /// Whether writes are rejected for a real lack of space.
   private boolean isAlarmed(ReadView view) {
     for (Alarm raised : view.alarms()) {
-      if (raised.type() == own.type()
-          || (raised.type() == Alarm.Type.NO_SPACE && parts.disk().isFull())) {
+      if (raised.type() == own.type()) {
         return true;
       }
     }
-    return false;
+    return isFull;
   }
 
   /// Under pressure, history is no reason to reject a write: it goes as soon as it is old enough.
@@ -196,18 +218,17 @@ public final class SpaceGuard implements WriteAdmission.Space {
   }
 
   /// The scheduler counts time in ticks, so none is skipped before it has forgotten all writers.
-  private void tick(WriteAdmission writes) {
+  private void tick(WriteAdmission writes, Gauges gauges) {
     long appliedIndex = parts.views().stats().appliedIndex();
-    DiskSpace disk = parts.disk().latest();
     boolean isIdle =
         appliedIndex == lastAppliedIndex
             && writes.isIdle()
-            && !parts.isFetching().getAsBoolean()
-            && disk.spareBytes() > disk.marginBytes();
+            && budget.cluster().ampleBytes() > 0;
     lastAppliedIndex = appliedIndex;
     idleTicks = isIdle ? idleTicks + 1 : 0;
     if (idleTicks <= WriteScheduler.SHARED_TICKS || idleTicks % TICKS_PER_IDLE_POLL == 0) {
       poll(writes);
+      // gauges.setOutOfRoom(budget.isOutOfRoom());
     } else {
       lastPollNanos = System.nanoTime();
     }
@@ -216,42 +237,43 @@ public final class SpaceGuard implements WriteAdmission.Space {
   private void poll(WriteAdmission writes) {
     try (ReadView view = parts.views().retain()) {
       long nowNanos = System.nanoTime();
-      MemberDisk.Measurement disk = parts.disk().measure(view.liveKeyBytes());
-      if (parts.isFetching().getAsBoolean()) {
-        lastFetchNanos = nowNanos;
+      parts.disk().measure(view, raft.cluster().membership(), nowNanos);
+      limitsDeletions = budget.deletableBytes() < Long.MAX_VALUE;
+      Disk disk = budget.usable();
+      if (disk.spareBytes() < 0 && !wasShort) {
+        LOG.warn("the disk has only {} of {} bytes free", disk.freeBytes(), disk.totalBytes());
       }
-      if (nowNanos - lastFetchNanos >= INSTALLATION_NANOS) {
-        parts.disk().maybeGrowReserve(parts.disk().storeBytes());
-        followAlarm(nowNanos, view, disk);
-      }
-      if (disk.usable().spareBytes() < disk.usable().marginBytes() / 2) {
+      wasShort = (wasShort ? disk.ampleBytes() : disk.spareBytes()) < 0;
+      if (disk.ampleBytes() < 0) {
         parts.freeSpace().run();
       }
-      pace(writes, nowNanos, view, disk.usable());
+      followAlarm(alarm.step(nowNanos, usedBytes(view), budget), view.alarms());
+      pace(writes, nowNanos, view, budget.cluster());
     }
   }
 
-  /// A learner does not stop the cluster's writes for its own disk, because nobody depends on it.
-  private void followAlarm(long nowNanos, ReadView view, MemberDisk.Measurement disk) {
-    boolean isRaised = view.alarms().contains(own);
-    boolean isWanted = alarm.step(nowNanos, isRaised, usedBytes(view), disk);
-    if (isRaised && !isWanted) {
-      changeAlarm(Alarm.Action.DEACTIVATE, "space is available again");
-    } else if (isWanted && !isRaised && !raft.isLearner()) {
-      changeAlarm(
-          Alarm.Action.ACTIVATE,
-          "the disk has only %d of %d bytes free for new data"
-              .formatted(disk.usable().freeBytes(), disk.usable().totalBytes()));
+  /// The leader ends the alarm of a member that is down, removed or out of room.
+  private void followAlarm(SpaceAlarm.Verdict verdict, List<Alarm> alarms) {
+    isFull = verdict == SpaceAlarm.Verdict.RAISE;
+    if (isFull && wasShort && !alarms.contains(own) && !raft.isLearner()) {
+      changeAlarm(Alarm.Action.ACTIVATE, own, "too few voters have disk space for new data");
+    }
+    for (Alarm raised : alarms) {
+      boolean isInCharge =
+          budget.isWorking(new MemberId(raised.memberId())) ? raised.equals(own) : raft.isLeader();
+      if (verdict == SpaceAlarm.Verdict.END && raised.type() == own.type() && isInCharge) {
+        changeAlarm(Alarm.Action.DEACTIVATE, raised, "space is available again");
+      }
     }
   }
 
-  private void changeAlarm(Alarm.Action action, String cause) {
+  private void changeAlarm(Alarm.Action action, Alarm changed, String cause) {
     boolean isRaisedByHand =
-        parts.views().alarms().contains(new Alarm(own.memberId(), Alarm.Type.NO_SPACE));
+        parts.views().alarms().contains(new Alarm(changed.memberId(), Alarm.Type.NO_SPACE));
     if (!isRaisedByHand) {
       proposeOneAtATime(
           changingAlarm,
-          new Command.AlarmRequest(action, own.memberId(), own.type()),
+          new Command.AlarmRequest(action, changed.memberId(), changed.type()),
           () ->
               LOG.warn(
                   "the alarm NOSPACE {}: {}",
@@ -260,7 +282,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
     }
   }
 
-  private HistoryPressure.Relief relieve(long nowNanos, ReadView view, DiskSpace disk) {
+  private HistoryPressure.Relief relieve(long nowNanos, ReadView view, Disk disk) {
     if (pressure == null) {
       return HistoryPressure.Relief.NONE;
     }
@@ -302,7 +324,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
     }
   }
 
-  private void pace(WriteAdmission writes, long nowNanos, ReadView view, DiskSpace disk) {
+  private void pace(WriteAdmission writes, long nowNanos, ReadView view, Disk disk) {
     HistoryPressure.Relief relief = relieve(nowNanos, view, disk);
     long written = view.liveBytes() + view.obsoleteBytes();
     long sinceLast = lastWrittenBytes == 0 ? 0 : written - lastWrittenBytes;
@@ -312,8 +334,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
     int members = Math.max(1, raft.cluster().membership().voters().size());
     var allowance =
         new Allowance(
-            // Writes wait only below the margin, where the alarm ends their wait.
-            Math.ceilDiv(disk.spareBytes() + 1, WRITE_AMPLIFICATION * members),
+            disk.bytesPerTick(members),
             relief.burstBytes() / members,
             relief.bytesPerSecond() * seconds,
             members);

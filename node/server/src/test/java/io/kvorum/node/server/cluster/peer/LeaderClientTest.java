@@ -6,6 +6,7 @@ import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.node.core.disk.DiskBudget;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.proto.peer.ClusterDescription;
 import io.kvorum.node.proto.peer.PeerGrpc;
@@ -64,7 +65,7 @@ final class LeaderClientTest {
     var channels = new PeerChannels(loops.group(), loop, Optional.empty());
     var self = new PeerTransport.Self(1, FOLLOWER, List.of());
     var transport =
-        new PeerTransport(self, stage, channels, new MemberCounters(), () -> {}, _ -> false);
+        new PeerTransport(self, stage, channels, new MemberCounters(), new DiskBudget(FOLLOWER), () -> {}, _ -> false);
     var client = new LeaderClient(stage, transport, channels, TIMEOUT_MILLIS);
     var leader = new Sender(PeerHeaders.PROTOCOL, 1, LEADER, FOLLOWER, List.of(url));
     loop.execute(() -> transport.onStreamOpened(leader));

@@ -2,10 +2,13 @@ package io.kvorum.node.server.pipeline.space;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.core.disk.DiskBudget;
+import io.kvorum.node.core.disk.DiskBudget.Disk;
+import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.core.raft.Membership;
 import io.kvorum.node.server.pipeline.scheduling.Allowance;
 import io.kvorum.node.server.pipeline.scheduling.WriteCost;
 import io.kvorum.node.server.pipeline.scheduling.WriteScheduler;
-import io.kvorum.node.storage.disk.DiskSpace;
 import io.kvorum.node.transport.limits.Share;
 import io.kvorum.testkit.Seeds;
 import java.time.Duration;
@@ -47,7 +50,7 @@ final class SpaceRulesTest {
           long compacted = 0;
           for (int tick = 1; tick < 6 * WINDOW_TICKS; tick++) {
             long history = (revision - compacted) * valueBytes;
-            var disk = new DiskSpace(diskBytes - LIVE - history, diskBytes);
+            var disk = new Disk(diskBytes - LIVE - history, diskBytes);
             var usage =
                 new HistoryPressure.Usage(
                     revision,
@@ -100,29 +103,25 @@ final class SpaceRulesTest {
   @Test
   void diskAlarm_waitsForRoom_andEndsOnlyWellAboveTheMargin() {
     var alarm = new SpaceAlarm(QUOTA, 0);
-    long[] freeEachSecond = {99, 99, 101, 99, 99, 99, 101, 149, 149, 151, 151, 101, 49};
+    long[] freeEachSecond = {99, 99, 101, 99, 99, 99, 101, 149, 149, 151, 151, 101};
     var raised = new StringBuilder("-");
     for (int i = 0; i < freeEachSecond.length; i++) {
-      MemberDisk.Measurement disk = disk(freeEachSecond[i], 0, 0);
-      boolean isRaised = raised.charAt(i) == '!';
-      raised.append(alarm.step((i + 1) * 10L * TICK_NANOS, isRaised, 0, disk) ? '!' : '-');
+      raised.append(
+          switch (alarm.step((i + 1) * 10L * TICK_NANOS, 0, disk(freeEachSecond[i]))) {
+            case RAISE -> '!';
+            case KEEP -> raised.charAt(i);
+            case END -> '-';
+          });
     }
-    assertThat(raised).hasToString("------!!!!---!");
+    assertThat(raised).hasToString("------!!!!---");
   }
 
-  @Test
-  void diskAlarm_waitsForACompaction_whileTheReserveCoversIt() {
-    assertThat(new SpaceAlarm(QUOTA, 0).step(TICK_NANOS, false, 0, disk(25, 90, 150))).isFalse();
-    assertThat(new SpaceAlarm(QUOTA, 0).step(TICK_NANOS, false, 0, disk(25, 20, 150))).isTrue();
-    assertThat(new SpaceAlarm(QUOTA, 0).step(TICK_NANOS, false, 0, disk(25, 90, 20))).isTrue();
-    assertThat(new SpaceAlarm(QUOTA, 0).step(30 * TICK_NANOS, false, 0, disk(25, 90, 150)))
-        .isTrue();
-  }
-
-  /// Its margin is 100 bytes.
-  private static MemberDisk.Measurement disk(long free, long reserve, long temporary) {
-    var disk = new DiskSpace(free, 800);
-    return new MemberDisk.Measurement(disk, disk, DeletionCost.NONE, reserve, temporary);
+  /// The only member's margin is 100 bytes.
+  private static DiskBudget disk(long free) {
+    var self = new MemberId(1);
+    var budget = new DiskBudget(self);
+    budget.measured(new Disk(free, 800), 0, new Membership(List.of(self), List.of()), 0);
+    return budget;
   }
 
   @Test
@@ -130,7 +129,7 @@ final class SpaceRulesTest {
     var alarm = new SpaceAlarm(1_000, 0);
     alarm.rejected(300, 0);
 
-    assertThat(alarm.step(100 * TICK_NANOS, true, 690, disk(800, 0, 0))).isTrue();
-    assertThat(alarm.step(200 * TICK_NANOS, true, 640, disk(800, 0, 0))).isFalse();
+    assertThat(alarm.step(100 * TICK_NANOS, 690, disk(800))).isEqualTo(SpaceAlarm.Verdict.KEEP);
+    assertThat(alarm.step(200 * TICK_NANOS, 640, disk(800))).isEqualTo(SpaceAlarm.Verdict.END);
   }
 }

@@ -7,7 +7,6 @@ import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
-import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.storage.rocksdb.RocksStore;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
@@ -23,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// The estimate covers the files that RocksDB writes for a deletion, whatever the keys look like.
-final class DeletionCostTest {
+final class DeletedKeysTest {
   private static final int KEYS = 1_000;
   private static final long LEASE = 1;
 
@@ -58,13 +57,15 @@ final class DeletionCostTest {
       store.flush();
       long before = tableBytes(copy);
       try (ReadView view = kv.view()) {
-        DeletionCost cost =
-            DeletionCost.of(view.liveKeyBytes(), store.bytesOnDisk(KeyRange.ALL), before);
+        var deletion = new Command.DeleteRange(Bytes.utf8("k"), Bytes.utf8("l"), false);
+        long keyBytes = DeletedKeys.bytesOf(deletion, view, Long.MAX_VALUE);
+        assertThat(DeletedKeys.bytesOf(new Command.LeaseRevoke(LEASE), view, Long.MAX_VALUE))
+            .isEqualTo(keyBytes);
 
-        apply(kv, new Command.DeleteRange(Bytes.utf8("k"), Bytes.utf8("l"), false));
+        apply(kv, deletion);
         store.flush();
 
-        assertThat(tableBytes(copy) - before).isBetween(1L, cost.ofAllKeys());
+        assertThat(tableBytes(copy) - before).isBetween(1L, 4 * keyBytes).isLessThan(4 * Math.min(view.liveKeyBytes(), before));
       }
     } finally {
       store.close();
