@@ -141,7 +141,7 @@ final class SmallDiskIT {
 
   @Test
   void fullStore_canBeEmptiedAtOnce_andServesAgain() {
-    mount(1).leave(1_000);
+    mount(1).leave(1_200);
     try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
       int keys = 0;
@@ -161,7 +161,7 @@ final class SmallDiskIT {
 
   @Test
   void storeFullOfLongKeys_canBeEmptiedAtOnce_andServesAgain() {
-    mount(1).leave(1_000);
+    mount(1).leave(1_200);
     try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
       String result;

@@ -90,7 +90,7 @@ public final class DiskBudget {
 
     /// The log that is kept for slow followers.
     public long logBytes() {
-      return Math.min(totalBytes / 16, freeBytes / 2);
+      return Math.min(Math.clamp(ampleBytes(), flushBytes(), totalBytes / 16), freeBytes / 2);
     }
 
     /// The largest state beside which a snapshot fits.

@@ -21,6 +21,7 @@ import io.kvorum.node.server.pipeline.Proposer;
 import io.kvorum.node.server.pipeline.scheduling.Allowance;
 import io.kvorum.node.server.pipeline.scheduling.WriteScheduler;
 import io.kvorum.node.server.status.RaftStatus;
+import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.rpc.ApiError;
 import java.time.Duration;
 import java.util.List;
@@ -153,6 +154,8 @@ public final class SpaceGuard implements WriteAdmission.Space {
       try (ReadView view = parts.views().retain()) {
         if (maybeCharge(command, view)) {
           propose.run();
+        } else {
+          Protection.DELETION_TOO_LARGE.record(null, "the disk has no room to delete the keys of an expired lease");
         }
       }
     });
@@ -228,7 +231,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
     idleTicks = isIdle ? idleTicks + 1 : 0;
     if (idleTicks <= WriteScheduler.SHARED_TICKS || idleTicks % TICKS_PER_IDLE_POLL == 0) {
       poll(writes);
-      // gauges.setOutOfRoom(budget.isOutOfRoom());
+      gauges.setOutOfRoom(budget.isOutOfRoom());
     } else {
       lastPollNanos = System.nanoTime();
     }
