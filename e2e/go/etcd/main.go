@@ -30,6 +30,8 @@ func main() {
 			runSteady(os.Args[2:])
 		} else if len(os.Args) > 1 && os.Args[1] == "leases" {
 			runLeases(os.Args[2:])
+		} else if len(os.Args) > 1 && os.Args[1] == "sessions" {
+			runSessions(os.Args[2:])
 		} else if len(os.Args) > 1 && os.Args[1] == "watches" {
 			runWatches(os.Args[2:])
 		} else if len(os.Args) > 1 && os.Args[1] == "faults" {

@@ -66,9 +66,12 @@ import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.api.auth.OperatorWitness;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Golden;
+import io.kvorum.testkit.Pacing;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
@@ -290,7 +293,11 @@ class AuthTest {
   }
 
   private static String signIn(LocalCluster.Node node, String user, String password) {
-    return auth(node, "")
+    return signIn(node, "", user, password);
+  }
+
+  private static String signIn(LocalCluster.Node node, String token, String user, String password) {
+    return auth(node, token)
         .authenticate(AuthenticateRequest.newBuilder().setName(user).setPassword(password).build())
         .getToken();
   }
@@ -321,8 +328,72 @@ class AuthTest {
         assertThat(put(other, token, "x")).isEqualTo(DENIED);
         assertThat(get(other, token, "x", true)).isEqualTo(DENIED);
         assertThat(put(other, "", "k")).isEqualTo(NOBODY);
-        assertThat(put(other, token + "1", "k")).isEqualTo(BAD_TOKEN);
+        assertThat(put(other, "0" + token.substring(1), "k")).isEqualTo(BAD_TOKEN);
       }
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void tokenInUseAtOneMember_isValidAtTheOthers_butAnUnusedOneExpires() {
+    var ttl = Duration.ofSeconds(8);
+    var settings = new AuthSettings(new TokenSpec.Simple(), ttl, 4, false);
+    try (var cluster = LocalCluster.of(directory, 3).withAuth(settings).start()) {
+      LocalCluster.Node node = cluster.node(1);
+      enable(node);
+      String unused = signIn(node, "user", "user");
+      assertThat(errorOf(() -> stream(node, unused, "k"))).isEqualTo("OK");
+      String calling = signIn(node, "user", "user");
+      String watching = signIn(node, "user", "user");
+      var watch = with(watching, WatchGrpc.newBlockingV2Stub(node.channel())).watch();
+      for (int second = 0; second < ttl.toSeconds() + 2; second++) {
+        assertThat(get(node, calling, "k", true)).isEqualTo("OK");
+        Pacing.pause(Duration.ofSeconds(1));
+      }
+
+      for (LocalCluster.Node each : cluster.nodes().reversed()) {
+        assertThat(List.of(calling, watching, unused))
+            .map(token -> get(each, token, "k", true))
+            .containsExactly("OK", "OK", BAD_TOKEN);
+      }
+      watch.cancel("done", null);
+    }
+  }
+
+  @Test
+  void token_survivesARollingRestart() {
+    try (var cluster = LocalCluster.startedWithSteadyLeader(directory, 3)) {
+      LocalCluster.Node leader = cluster.leader();
+      enable(leader);
+      String token = signIn(leader, "user", "user");
+      var leaderLast = cluster.nodes().stream().sorted(Comparator.comparing(leader::equals));
+      for (LocalCluster.Node node : leaderLast.toList()) {
+        node.stop();
+        node.resume();
+        node.awaitOpen();
+        assertThat(get(node, token, "k", true)).isEqualTo("OK");
+      }
+    }
+  }
+
+  @Test
+  void loginWithAToken_needsItsUsersPassword_andRevivesNoToken() {
+    try (var cluster = LocalCluster.started(directory, 1)) {
+      LocalCluster.Node node = cluster.node(1);
+      enable(node);
+      String old = signIn(node, "user", "user");
+      assertThat(signIn(node, old, "user", "user")).startsWith(old.substring(0, 16));
+      assertThat(errorOf(() -> signIn(node, old, "user", "guess"))).contains("failed");
+      assertThat(errorOf(() -> signIn(node, old, "root", "user"))).contains("failed");
+      var root = auth(node, signIn(node, old, "root", "root"));
+      assertThat(put(node, old, "x")).isEqualTo(DENIED);
+
+      var change = AuthUserChangePasswordRequest.newBuilder().setName("user").setPassword("new");
+      var _ = root.userChangePassword(change.build());
+
+      assertThat(errorOf(() -> signIn(node, old, "user", "user"))).contains("failed");
+      assertThat(put(node, signIn(node, old, "user", "new"), "k")).isEqualTo("OK");
+      assertThat(put(node, old, "k")).isEqualTo(BAD_TOKEN);
     }
   }
 

@@ -33,6 +33,11 @@ public sealed interface ClientIdentity {
 
     ClientIdentity caller();
 
+    /// The secret of the call's token, or empty.
+    default String secret() {
+      return "";
+    }
+
     /// Returns the credentials of the current call.
     static Credentials current() {
       return KEY.get(Context.current());

@@ -28,7 +28,7 @@ import java.util.function.Supplier;
 /// On a small machine, the Raft loop is one of those.
 final class MemberComponents {
 
-  /// How often expired tokens are dropped.
+  /// How often expired tokens are dropped, and those of the other members are read.
   private static final long SWEEP_MILLIS = 1_000;
 
   private final MemberConfig config;
@@ -117,6 +117,7 @@ final class MemberComponents {
     Timers.every(loop, progressMillis, TimeUnit.MILLISECONDS, local.hub::notifyProgress);
     Timers.every(loop, SWEEP_MILLIS, TimeUnit.MILLISECONDS, local.hub::sweep);
     Timers.every(loop, SWEEP_MILLIS, TimeUnit.MILLISECONDS, local.authentication::sweep);
+    Timers.every(loop, SWEEP_MILLIS, TimeUnit.MILLISECONDS, peers.tokenPoll::readAll);
     AutoCompactor.start(
         config.limits().retention(), local.raft, storage.views, local.backend, loop);
     new ArchiveDriver(local.raft, storage.views, local.backend, peers.network.leaderClient())

@@ -9,6 +9,7 @@ import io.kvorum.node.server.cluster.corruption.StateHashes;
 import io.kvorum.node.server.cluster.peer.LeaderSearch;
 import io.kvorum.node.server.cluster.peer.PeerNetwork;
 import io.kvorum.node.server.cluster.peer.PeerPort;
+import io.kvorum.node.server.cluster.peer.TokenPoll;
 import io.kvorum.node.server.cluster.raftsnapshot.SnapshotFetch;
 import io.kvorum.node.server.cluster.raftsnapshot.SnapshotSender;
 import io.kvorum.node.server.config.MemberConfig;
@@ -32,6 +33,7 @@ final class PeerComponents {
   final StateComparison comparison;
   final LeaderSearch leaderSearch;
   final LeaseRequests leases;
+  final TokenPoll tokenPoll;
 
   PeerComponents(
       MemberConfig config,
@@ -74,6 +76,9 @@ final class PeerComponents {
             local.raftStage,
             local.backend.counters(),
             failed);
+    tokenPoll =
+        new TokenPoll(
+            local.raft, storage.views, network.leaderClient(), local.authentication.table());
     hashes = new StateHashes(local.raftStage, storage.views);
     comparison =
         new StateComparison(
@@ -103,7 +108,8 @@ final class PeerComponents {
   }
 
   void start() {
-    network.start(storage.views, local.backend, leases, local.ids, snapshotSender, hashes);
+    var tokens = local.authentication.table();
+    network.start(storage.views, local.backend, leases, local.ids, snapshotSender, hashes, tokens);
     introducePeers();
   }
 

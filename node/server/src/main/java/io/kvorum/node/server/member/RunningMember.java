@@ -142,7 +142,11 @@ public final class RunningMember implements Member {
           .name("open-listeners")
           .start(() -> {
             try {
-              parts.serve(listeners);
+              // Some clients never log in again after their token was rejected.
+              var _ = peers.tokenPoll.read(new MemberId(local.raft.leaderId())).join();
+              if (!stopping.get()) {
+                parts.serve(listeners);
+              }
             } catch (RuntimeException failure) {
               failed(failure);
             }

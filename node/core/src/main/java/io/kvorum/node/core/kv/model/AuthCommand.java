@@ -8,8 +8,7 @@ public sealed interface AuthCommand extends Command {
 
   record Disable() implements AuthCommand {}
 
-  /// A user gave the correct password at the auth revision. The digest identifies the issued token;
-  /// it is empty for signed tokens.
+  /// A user gave the correct password at the auth revision. The digest identifies the issued token.
   record Authenticate(String user, Bytes tokenDigest, long authRevision) implements AuthCommand {}
 
   record UserAdd(String name, String passwordHash, boolean passwordless) implements AuthCommand {}

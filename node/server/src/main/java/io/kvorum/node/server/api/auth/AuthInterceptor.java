@@ -58,6 +58,7 @@ final class AuthInterceptor implements ServerInterceptor {
   private final LatestView views;
   private final ClientMemory memory;
   private final TokenProvider tokens;
+  private final TokenTable table;
   private final AuthSettings settings;
   private final StateWaiters waits;
   private final BooleanSupplier drainsClients;
@@ -66,12 +67,14 @@ final class AuthInterceptor implements ServerInterceptor {
       LatestView views,
       ClientMemory memory,
       TokenProvider tokens,
+      TokenTable table,
       AuthSettings settings,
       StateWaiters waits,
       BooleanSupplier drainsClients) {
     this.views = views;
     this.memory = memory;
     this.tokens = tokens;
+    this.table = table;
     this.settings = settings;
     this.waits = waits;
     this.drainsClients = drainsClients;
@@ -100,7 +103,7 @@ final class AuthInterceptor implements ServerInterceptor {
     }
     String token = token(headers);
     ClientIdentity.Credentials credentials =
-        token.isEmpty() ? certified(call, headers) : () -> caller(token);
+        token.isEmpty() ? certified(call, headers) : bearing(token);
     if (!enabled) {
       // A stream may still be open when auth is enabled, and then needs its caller's identity.
       return known(call, headers, next, credentials);
@@ -179,6 +182,20 @@ final class AuthInterceptor implements ServerInterceptor {
     return token.startsWith(BEARER) ? token.substring(BEARER.length()) : token;
   }
 
+  private ClientIdentity.Credentials bearing(String token) {
+    return new ClientIdentity.Credentials() {
+      @Override
+      public ClientIdentity caller() {
+        return AuthInterceptor.this.caller(token);
+      }
+
+      @Override
+      public String secret() {
+        return tokens.secretOf(token);
+      }
+    };
+  }
+
   private ClientIdentity.Credentials certified(ServerCall<?, ?> call, Metadata headers) {
     SSLSession session =
         settings.certificateNames() && !headers.containsKey(GATEWAY)
@@ -235,6 +252,10 @@ final class AuthInterceptor implements ServerInterceptor {
     if (rejection != null) {
       call.close(rejection.status(), new Metadata());
       return new ServerCall.Listener<>() {};
+    }
+    if (call.getMethodDescriptor().getType() != MethodDescriptor.MethodType.UNARY) {
+      Runnable release = table.hold(credentials.secret());
+      Context.current().addListener(_ -> release.run(), Runnable::run);
     }
     Context context =
         Context.current()

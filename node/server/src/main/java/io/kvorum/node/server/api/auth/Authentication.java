@@ -13,6 +13,7 @@ import io.kvorum.node.server.pipeline.StateWaiters;
 import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.transport.http.HttpCall;
 import io.kvorum.node.transport.limits.ClientMemory;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -21,7 +22,7 @@ import java.util.function.BooleanSupplier;
 public final class Authentication implements AutoCloseable {
   private final LatestView views;
   private final Passwords passwords;
-  private final SimpleTokens simple;
+  private final TokenTable table;
   private final TokenProvider tokens;
   private final StateWaiters entries;
   private final AuthInterceptor interceptor;
@@ -38,16 +39,22 @@ public final class Authentication implements AutoCloseable {
       BooleanSupplier drainsClients) {
     this.views = views;
     this.passwords = new Passwords(settings.bcryptCost());
-    simple = new SimpleTokens(settings.tokenTtl(), System::nanoTime, appliedIndex);
+    long firstSequence = new SecureRandom().nextLong(1, Long.MAX_VALUE / 2);
+    table = new TokenTable(settings.tokenTtl(), System::nanoTime, appliedIndex, firstSequence);
     tokens =
         switch (settings.tokens()) {
-          case TokenSpec.Simple _ -> simple;
+          case TokenSpec.Simple _ -> new SimpleTokens(table);
           case TokenSpec.Jwt jwt ->
               new JwtTokens(jwt, JwtKeys.read(jwt), () -> System.currentTimeMillis() / 1_000);
         };
     long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
-    entries = new StateWaiters(timeoutNanos, System::nanoTime, simple::processedIndex);
-    interceptor = new AuthInterceptor(views, memory, tokens, settings, entries, drainsClients);
+    entries = new StateWaiters(timeoutNanos, System::nanoTime, table::processedIndex);
+    interceptor =
+        new AuthInterceptor(views, memory, tokens, table, settings, entries, drainsClients);
+  }
+
+  public TokenTable table() {
+    return table;
   }
 
   /// The interceptor for all calls.
@@ -63,18 +70,18 @@ public final class Authentication implements AutoCloseable {
 
   /// The order matters: a token must be stored before the calls that wait for it resume.
   public List<StateObserver> observers() {
-    return List.of(simple, entries);
+    return List.of(table, entries);
   }
 
   public BindableService service(
       Backend backend, RaftStatus raft, WriteAdmission admission, LoginForwarding forwarding) {
-    var logins = new Logins(backend, raft, admission, passwords, tokens, forwarding);
+    var logins = new Logins(backend, raft, admission, passwords, tokens, table, forwarding);
     return new AuthService(backend, admission, passwords, logins);
   }
 
   /// Drops expired tokens and times out waiting calls. Call it about once a second.
   public void sweep() {
-    simple.sweep();
+    table.sweep();
     entries.sweep();
   }
 

@@ -14,7 +14,7 @@ import java.util.Date;
 import java.util.Objects;
 import java.util.function.LongSupplier;
 
-/// JSON web tokens (RFC 7519) with the claims `username`, `revision` and `exp`. They are
+/// JSON web tokens (RFC 7519) with the claims `username`, `revision`, `exp` and `jti`. They are
 /// self-contained: members share only the keys. Like all tokens, they become invalid when the
 /// user's password changes or auth is disabled.
 ///
@@ -37,29 +37,27 @@ final class JwtTokens implements TokenProvider {
   }
 
   @Override
-  public Draft draft() {
-    if (!keys.canSign()) {
-      throw new UnsupportedOperationException("this member has no private key for tokens");
-    }
-    return new Draft() {
-      @Override
-      public Bytes digest() {
-        return Bytes.EMPTY;
-      }
-
-      @Override
-      public String finish(Outcome.Authenticated authenticated) {
-        return signed(authenticated.user(), authenticated.authRevision());
-      }
-    };
+  public boolean canIssue() {
+    return keys.canSign();
   }
 
-  String signed(String user, long authRevision) {
+  @Override
+  public String secretOf(String token) {
+    try {
+      return Objects.requireNonNullElse(SignedJWT.parse(token).getJWTClaimsSet().getJWTID(), "");
+    } catch (ParseException | RuntimeException malformed) {
+      return "";
+    }
+  }
+
+  @Override
+  public String issue(String secret, Outcome.Authenticated login) {
     var claims =
         new JWTClaimsSet.Builder()
             .expirationTime(Date.from(now().plus(spec.ttl())))
-            .claim("revision", authRevision)
-            .claim("username", user);
+            .jwtID(secret)
+            .claim("revision", login.authRevision())
+            .claim("username", login.user());
     try {
       return keys.sign(claims.build().toPayload());
     } catch (JOSEException e) {

@@ -16,6 +16,7 @@ import io.kvorum.node.proto.etcd.AuthenticateRequest;
 import io.kvorum.node.proto.etcd.AuthenticateResponse;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.CallFailedException;
+import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.status.RaftStatus;
@@ -26,6 +27,9 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /// The `Authenticate` call: checks a password and issues a token.
+///
+/// etcd's Go client logs in before each stream, and sends its last token along. The new token keeps
+/// the secret of that one, so it needs no bcrypt and no new entry in the [TokenTable].
 final class Logins {
 
   /// An attempt is repeated when users or roles change during it. They rarely do.
@@ -43,6 +47,7 @@ final class Logins {
   private final Passwords passwords;
   private final RecentPasswords recent;
   private final TokenProvider tokens;
+  private final TokenTable table;
   private final LoginForwarding forwarding;
 
   Logins(
@@ -51,6 +56,7 @@ final class Logins {
       WriteAdmission admission,
       Passwords passwords,
       TokenProvider tokens,
+      TokenTable table,
       LoginForwarding forwarding) {
     this.backend = backend;
     this.raft = raft;
@@ -58,6 +64,7 @@ final class Logins {
     this.passwords = passwords;
     this.recent = new RecentPasswords(passwords::matches, System::nanoTime);
     this.tokens = tokens;
+    this.table = table;
     this.forwarding = forwarding;
   }
 
@@ -89,11 +96,9 @@ final class Logins {
     private final int attempt;
 
     Attempt(AuthenticateRequest request, StreamObserver<AuthenticateResponse> client, int attempt) {
-
       super(Logins.this.backend, client);
       this.request = request;
       this.client = client;
-
       this.attempt = attempt;
     }
 
@@ -127,13 +132,16 @@ final class Logins {
 
     private void compare(Accounts accounts) {
       Optional<User> user = accounts.user(request.getName());
+      String secret = ClientIdentity.Credentials.current().secret();
+      boolean renews = table.belongsTo(secret, request.getName(), accounts);
       if (user.isEmpty()) {
         passwords.matchDummyHash(request.getPassword());
         reject(ApiError.AUTH_FAILED, "no such user");
       } else if (user.get().passwordless()) {
         reject(ApiError.PASSWORDLESS_USER, "the user has no password");
-      } else if (recent.matches(request.getPassword(), user.get().passwordHash())) {
-        propose(user.get(), accounts.revision());
+      } else if ((renews && table.proves(secret, request.getPassword()))
+          || recent.matches(request.getPassword(), user.get().passwordHash())) {
+        propose(user.get(), accounts.revision(), renews ? secret : SimpleTokens.newSecret());
       } else {
         reject(ApiError.AUTH_FAILED, "invalid password");
       }
@@ -150,25 +158,21 @@ final class Logins {
       }
     }
 
-    private void propose(User user, long authRevision) {
-      TokenProvider.Draft draft;
-      try {
-        draft = tokens.draft();
-      } catch (UnsupportedOperationException verifiesOnly) {
+    private void propose(User user, long authRevision, String secret) {
+      Bytes digest = TokenTable.digest(secret);
+      if (!tokens.canIssue()) {
         fail(ApiError.CANNOT_SIGN_TOKENS);
-        return;
-      }
-      if (attempt == FORWARDED) {
+      } else if (attempt == FORWARDED) {
         forward(
             user,
             authRevision,
-            draft.digest(),
+            digest,
             done -> {
               tokens.remember(done);
-              issue(draft, done);
+              issue(secret, done);
             });
       } else {
-        admit(new AuthCommand.Authenticate(user.name(), draft.digest(), authRevision), draft);
+        admit(new AuthCommand.Authenticate(user.name(), digest, authRevision), secret);
       }
     }
 
@@ -207,20 +211,22 @@ final class Logins {
     }
 
     /// This runs on a stage of the member, which must not wait for a signature.
-    private void issue(TokenProvider.Draft draft, Outcome.Authenticated done) {
+    private void issue(String secret, Outcome.Authenticated done) {
       Runnable sign =
-          () ->
-              respond(
-                  AuthenticateResponse.newBuilder()
-                      .setHeader(header(done.revision()))
-                      .setToken(draft.finish(done))
-                      .build());
+          () -> {
+            table.issued(done, secret, request.getPassword());
+            respond(
+                AuthenticateResponse.newBuilder()
+                    .setHeader(header(done.revision()))
+                    .setToken(tokens.issue(secret, done))
+                    .build());
+          };
       if (!passwords.offerHashing(share(), this::isOpen, sign)) {
         fail(ApiError.TOO_MANY_REQUESTS);
       }
     }
 
-    private void admit(AuthCommand.Authenticate login, TokenProvider.Draft draft) {
+    private void admit(AuthCommand.Authenticate login, String secret) {
       admission.admit(
           login,
           new UnaryCall<>(backend, client) {
@@ -244,7 +250,7 @@ final class Logins {
             @Override
             protected void succeeded(Answer answer) {
               if (answer instanceof Answer.Applied(Outcome.Authenticated done)) {
-                issue(draft, done);
+                issue(secret, done);
               } else {
                 throw Invariant.unreachable("signing in is answered by a token");
               }

@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.LongSupplier;
 
-/// Spares bcrypt for a password that has just matched. All clients of a member that drains them log
-/// in at once, and at ten logins a second their leases would expire.
+/// Spares bcrypt for a password that has just matched. The replicas of an application share one,
+/// and may all start at once.
 ///
 /// A wrong password always pays for bcrypt. Only salted digests are kept.
 final class RecentPasswords {

@@ -1,22 +1,11 @@
 package io.kvorum.node.server.api.auth;
 
 import io.kvorum.node.core.kv.auth.Accounts;
-import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.Outcome;
 
 /// Issues and resolves the tokens that users send instead of their password.
 interface TokenProvider {
-
-  /// A token that is not yet issued. Its digest goes through the log, so that every member knows
-  /// it.
-  interface Draft {
-    /// Empty for self-contained tokens.
-    Bytes digest();
-
-    /// Returns the token, once its entry is applied.
-    String finish(Outcome.Authenticated authenticated);
-  }
 
   /// The result of checking a token.
   sealed interface Resolution {
@@ -34,10 +23,15 @@ interface TokenProvider {
 
   Resolution BAD = new Resolution.Bad();
 
-  /// Starts a new token.
-  ///
-  /// @throws UnsupportedOperationException if this member can only verify tokens
-  Draft draft();
+  /// False if this member can only verify tokens.
+  default boolean canIssue() {
+    return true;
+  }
+
+  String issue(String secret, Outcome.Authenticated login);
+
+  /// The token's secret for the [TokenTable], or empty. It does not check the token.
+  String secretOf(String token);
 
   /// Accepts a token whose entry only another member has applied so far.
   void remember(Outcome.Authenticated login);

@@ -20,9 +20,11 @@ import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.proto.peer.PromoteRequest;
 import io.kvorum.node.proto.peer.ProposeLoginRequest;
 import io.kvorum.node.proto.peer.ReadClockRequest;
+import io.kvorum.node.proto.peer.ReadTokenUsesRequest;
 import io.kvorum.node.proto.peer.RenewLeaseRequest;
 import io.kvorum.node.proto.peer.TimeToLiveReply;
 import io.kvorum.node.proto.peer.TimeToLiveRequest;
+import io.kvorum.node.proto.peer.TokenUses;
 import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.api.PromotionCalls;
 import io.kvorum.node.server.api.lease.LeaderCalls;
@@ -47,7 +49,7 @@ import org.jspecify.annotations.Nullable;
 public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHashes, PeerClocks {
 
   /// Short, so that no connection is deep in TCP's backoff when a partition ends.
-  private static final long CONFIRM_SECONDS = 2;
+  private static final long POLL_SECONDS = 2;
 
   private final RaftStage raftStage;
   private final PeerTransport transport;
@@ -177,13 +179,19 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
 
   /// Succeeds if the member leads. No lease has the ID 0, and only a quorum lets a leader say so.
   public CompletableFuture<?> confirmLeader(MemberId member) {
-    var request = TimeToLiveRequest.getDefaultInstance();
+    return poll(member, stub -> stub.timeToLive(TimeToLiveRequest.getDefaultInstance()));
+  }
+
+  CompletableFuture<TokenUses> tokenUses(MemberId member, long cursor) {
+    var request = ReadTokenUsesRequest.newBuilder().setCursor(cursor).build();
+    return poll(member, stub -> stub.readTokenUses(request));
+  }
+
+  private <R> CompletableFuture<R> poll(
+      MemberId member, Function<PeerGrpc.PeerFutureStub, ListenableFuture<R>> call) {
     return call(
         member.value(),
-        stub ->
-            polled(
-                member,
-                stub.withDeadlineAfter(CONFIRM_SECONDS, TimeUnit.SECONDS).timeToLive(request)),
+        stub -> polled(member, call.apply(stub.withDeadlineAfter(POLL_SECONDS, TimeUnit.SECONDS))),
         reply -> reply);
   }
 

@@ -6,6 +6,7 @@ import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.PeerSender;
 import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.core.replica.RequestIds;
+import io.kvorum.node.server.api.auth.TokenTable;
 import io.kvorum.node.server.api.lease.LeaseRequests;
 import io.kvorum.node.server.cluster.corruption.StateHashes;
 import io.kvorum.node.server.cluster.peer.PeerTransport.Self;
@@ -98,7 +99,8 @@ public final class PeerNetwork {
       LeaseRequests leases,
       RequestIds ids,
       SnapshotCalls snapshots,
-      StateHashes hashes) {
+      StateHashes hashes,
+      TokenTable tokens) {
     var peers =
         new PeerService(
             raft,
@@ -110,6 +112,7 @@ public final class PeerNetwork {
             ids,
             snapshots,
             hashes,
+            tokens,
             hooks.drain());
     service = peers;
     var self = new MemberId(raft.memberId());

@@ -31,13 +31,16 @@ import io.kvorum.node.proto.peer.PromoteRequest;
 import io.kvorum.node.proto.peer.ProposeLoginReply;
 import io.kvorum.node.proto.peer.ProposeLoginRequest;
 import io.kvorum.node.proto.peer.ReadClockRequest;
+import io.kvorum.node.proto.peer.ReadTokenUsesRequest;
 import io.kvorum.node.proto.peer.RenewLeaseReply;
 import io.kvorum.node.proto.peer.RenewLeaseRequest;
 import io.kvorum.node.proto.peer.StateHash;
 import io.kvorum.node.proto.peer.TimeToLiveReply;
 import io.kvorum.node.proto.peer.TimeToLiveRequest;
+import io.kvorum.node.proto.peer.TokenUses;
 import io.kvorum.node.server.api.ApiErrors;
 import io.kvorum.node.server.api.CallFailedException;
+import io.kvorum.node.server.api.auth.TokenTable;
 import io.kvorum.node.server.api.lease.LeaderCalls.TimeToLive;
 import io.kvorum.node.server.api.lease.LeaseRequests;
 import io.kvorum.node.server.cluster.corruption.StateHashes;
@@ -69,6 +72,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   private final RequestIds ids;
   private final SnapshotCalls snapshots;
   private final StateHashes hashes;
+  private final TokenTable tokens;
   private final Supplier<CompletableFuture<?>> drain;
   private final Map<MemberId, Set<Inbound>> inbound = new LinkedHashMap<>();
 
@@ -82,6 +86,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
       RequestIds ids,
       SnapshotCalls snapshots,
       StateHashes hashes,
+      TokenTable tokens,
       Supplier<CompletableFuture<?>> drain) {
     this.raft = raft;
     this.views = views;
@@ -92,6 +97,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     this.ids = ids;
     this.snapshots = snapshots;
     this.hashes = hashes;
+    this.tokens = tokens;
     this.drain = drain;
   }
 
@@ -291,6 +297,12 @@ final class PeerService extends PeerGrpc.PeerImplBase {
                 .setIndex(done.index())
                 .setAuthRevision(done.authRevision())
                 .build());
+  }
+
+  @Override
+  public void readTokenUses(ReadTokenUsesRequest request, StreamObserver<TokenUses> client) {
+    client.onNext(tokens.usesAfter(request.getCursor()));
+    client.onCompleted();
   }
 
   @Override

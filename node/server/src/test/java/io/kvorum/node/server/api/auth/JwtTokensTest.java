@@ -12,6 +12,7 @@ import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.AuthCommand;
+import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.Outcome;
@@ -81,6 +82,10 @@ final class JwtTokensTest {
     return tokens.resolve(token, accounts()) instanceof TokenProvider.Resolution.Valid;
   }
 
+  private static String signed(JwtTokens signer, String user, long revision) {
+    return signer.issue("secret", new Outcome.Authenticated(0, user, Bytes.EMPTY, revision, 0));
+  }
+
   private static String encoded(String json) {
     return Base64.getUrlEncoder()
         .withoutPadding()
@@ -89,10 +94,10 @@ final class JwtTokensTest {
 
   @Test
   void futureRevision_countsOnlyAsFarAsTheLeaderHasConfirmed() {
-    tokens.remember(new Outcome.Authenticated(0, "root", tokens.draft().digest(), 20, 77));
-    tokens.remember(new Outcome.Authenticated(0, "root", tokens.draft().digest(), 10, 55));
+    tokens.remember(new Outcome.Authenticated(0, "root", Bytes.EMPTY, 20, 77));
+    tokens.remember(new Outcome.Authenticated(0, "root", Bytes.EMPTY, 10, 55));
 
-    assertThat(tokens.resolve(tokens.signed("root", 1_000), accounts()))
+    assertThat(tokens.resolve(signed(tokens, "root", 1_000), accounts()))
         .isEqualTo(new TokenProvider.Resolution.Valid(new Identity("root", 1_000), 77));
   }
 
@@ -101,9 +106,9 @@ final class JwtTokensTest {
   void tokenOfEveryMethod_counts_unlessItIsAltered(SignMethod method) throws Exception {
     JwtTokens own = tokens(method, method);
     long revision = accounts().revision();
-    String token = own.signed("alice", revision);
+    String token = signed(own, "alice", revision);
     String[] parts = token.split("\\.", -1);
-    String ofRoot = own.signed("root", revision).split("\\.", -1)[1];
+    String ofRoot = signed(own, "root", revision).split("\\.", -1)[1];
 
     assertThat(own.resolve(token, accounts()))
         .isEqualTo(new TokenProvider.Resolution.Valid(new Identity("alice", revision), 0));
@@ -120,7 +125,7 @@ final class JwtTokensTest {
   @Test
   void tokenOfAnotherMethod_isRejected_evenWithTheSameSecret() throws Exception {
     String token =
-        tokens(SignMethod.HS384, SignMethod.HS384).signed("alice", accounts().revision());
+        signed(tokens(SignMethod.HS384, SignMethod.HS384), "alice", accounts().revision());
 
     assertThat(tokens.resolve(token, accounts())).isEqualTo(TokenProvider.BAD);
   }

@@ -9,6 +9,8 @@ import io.kvorum.node.config.SignMethod;
 import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.config.TokenSpec;
 import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.net.dns.Hosts;
 import io.kvorum.node.net.time.GoDuration;
 import io.kvorum.node.server.FuzzedStore;
@@ -110,18 +112,19 @@ final class MemberTextFuzzTest extends FuzzTarget {
     var spec = new TokenSpec.Jwt("", secret.toString(), SignMethod.HS256, Duration.ofMinutes(5));
     JwtKeys keys = JwtKeys.read(spec);
     var jwt = new JwtTokens(spec, keys, () -> 1_000);
-    var simple = new SimpleTokens(spec.ttl(), () -> 0, 5);
+    var simple = new SimpleTokens(new TokenTable(spec.ttl(), () -> 0, 5, 1));
     Accounts accounts = Accounts.read(FuzzedStore.filled().store().latest());
     return FuzzedParser.ofText(
             text -> {
               assertThat(simple.resolve(text, accounts))
                   .isNotInstanceOf(TokenProvider.Resolution.Valid.class);
+              assertThat(jwt.secretOf(text)).isNotNull();
               assertThat(jwt.resolve(text, accounts)).isEqualTo(TokenProvider.BAD);
               jwt.resolve(keys.sign(new Payload(text)), accounts);
             })
         .seeds(
             "abcdefghijklmnop-7",
-            jwt.signed("stranger", 5),
+            jwt.issue("secret", new Outcome.Authenticated(0, "stranger", Bytes.EMPTY, 5, 0)),
             "{\"username\":\"u\",\"revision\":5,\"nbf\":1,\"exp\":2e3}");
   }
 

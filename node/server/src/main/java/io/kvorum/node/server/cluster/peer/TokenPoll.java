@@ -1,0 +1,49 @@
+package io.kvorum.node.server.cluster.peer;
+
+import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.server.api.auth.TokenTable;
+import io.kvorum.node.server.pipeline.LatestView;
+import io.kvorum.node.server.status.RaftStatus;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// Reads from the other members which tokens are in use, while authentication is enabled.
+public final class TokenPoll {
+  private final RaftStatus raft;
+  private final LatestView views;
+  private final LeaderClient peers;
+  private final TokenTable table;
+  private final Map<MemberId, Long> cursors = new ConcurrentHashMap<>();
+
+  public TokenPoll(RaftStatus raft, LatestView views, LeaderClient peers, TokenTable table) {
+    this.raft = raft;
+    this.views = views;
+    this.peers = peers;
+    this.table = table;
+  }
+
+  public void readAll() {
+    var members = raft.cluster().members().keySet();
+    cursors.keySet().retainAll(members);
+    for (MemberId member : members) {
+      var _ = read(member);
+    }
+  }
+
+  /// Completes when this member has all that the other has published, or a call has failed.
+  public CompletableFuture<Boolean> read(MemberId member) {
+    if (member.value() == raft.memberId() || !views.accounts().enabled()) {
+      return CompletableFuture.completedFuture(true);
+    }
+    long askedNanos = System.nanoTime();
+    return peers
+        .tokenUses(member, cursors.getOrDefault(member, 0L))
+        .thenCompose(page -> {
+          table.merge(page, askedNanos);
+          cursors.put(member, page.getCursor());
+          return page.getMore() ? read(member) : CompletableFuture.completedFuture(true);
+        })
+        .exceptionally(_ -> false);
+  }
+}
