@@ -361,6 +361,7 @@ class AuthTest {
   }
 
   @Test
+  @Tag("slow")
   void token_survivesARollingRestart() {
     try (var cluster = LocalCluster.startedWithSteadyLeader(directory, 3)) {
       LocalCluster.Node leader = cluster.leader();

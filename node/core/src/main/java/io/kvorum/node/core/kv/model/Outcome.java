@@ -107,8 +107,7 @@ public sealed interface Outcome {
   /// Users or roles were changed, or were already as requested.
   record AccountsChanged(long revision) implements Success {}
 
-  /// A token was issued. The digest identifies it, and is empty for signed tokens. `index` is the
-  /// entry's log index.
+  /// A token was issued. The digest identifies it. `index` is the entry's log index.
   record Authenticated(long revision, String user, Bytes tokenDigest, long authRevision, long index)
       implements Success {}
 
