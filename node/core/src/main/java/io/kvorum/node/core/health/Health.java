@@ -127,7 +127,8 @@ public final class Health {
     boolean endsPeriod = periodBeganMillis <= ago(1);
     measure(situation, endsPeriod);
     boolean isVoter = situation.membership().isVoter(self);
-    boolean assessed = isVoter && situation.started() && links.size() >= quorum;
+    // Without room, a start never catches up.
+    boolean assessed = isVoter && (situation.started() || now.outOfRoom()) && links.size() >= quorum;
     assess(assessed);
     List<DrainAction> actions = escalation.act(progressed);
     return new Outcome(

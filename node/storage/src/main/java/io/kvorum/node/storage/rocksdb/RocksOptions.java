@@ -106,6 +106,8 @@ final class RocksOptions implements AutoCloseable {
             .setCreateIfMissing(true)
             .setCreateMissingColumnFamilies(true)
             .setAtomicFlush(true)
+            // On a nearly full ext4, a preallocation takes all that is left, and a start fails.
+            .setAllowFAllocate(false)
             .setDbWriteBufferSize(settings.unflushedBytes())
             .setAvoidFlushDuringShutdown(true)
             .setMaxBackgroundJobs(BACKGROUND_JOBS)
