@@ -53,6 +53,10 @@ func runSessions(arguments []string) {
 		session, err := concurrency.NewSession(client, concurrency.WithTTL(*ttl))
 		require(session, err)
 		sessions = append(sessions, session)
+		go func() {
+			<-session.Done()
+			log.Print(user, " has lost its session")
+		}()
 		watches = append(watches, client.Watch(ctx, "quiet"))
 	}
 	fmt.Println("ready")

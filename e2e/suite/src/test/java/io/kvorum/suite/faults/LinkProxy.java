@@ -1,15 +1,15 @@
 package io.kvorum.suite.faults;
 
 import io.kvorum.testkit.Pacing;
-import java.time.Duration;
-import java.util.Arrays;
-import java.util.concurrent.CompletableFuture;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
+import java.util.Arrays;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
@@ -42,7 +42,7 @@ final class LinkProxy implements AutoCloseable {
     this.there = there;
     this.back = back;
     listener.setReuseAddress(true);
-    listener.bind(address);
+    listener.bind(address, /* backlog= */ 1_024);
     Thread.ofVirtual().start(this::accept);
   }
 

@@ -4,6 +4,7 @@ import static io.kvorum.suite.faults.FaultyCluster.BOUND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.suite.members.MemberProcess;
+import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,7 +28,7 @@ final class MovedClientsIT {
 
   private interface Move {
     /// @param members the first is a follower, and has all clients
-    void make(FaultyCluster cluster, List<MemberProcess> members);
+    void make(FaultyCluster cluster, LoadBalancer balancer, List<MemberProcess> members);
   }
 
   /// The second stop sends the clients to the member that has just restarted.
@@ -35,11 +36,14 @@ final class MovedClientsIT {
   void rollingRestart() throws IOException {
     assertNothingIsLost(
         10,
-        (cluster, members) -> {
+        (cluster, balancer, members) -> {
           for (MemberProcess member : members.subList(0, 2)) {
+            balancer.remove(member);
             member.program().terminate();
             assertThat(member.program().awaitExit(BOUND)).isZero();
             cluster.heal();
+            balancer.add(member);
+            Await.until("it takes clients", BOUND, () -> balancer.routesTo(member));
           }
         });
   }
@@ -49,7 +53,7 @@ final class MovedClientsIT {
   void removal() throws IOException {
     assertNothingIsLost(
         10,
-        (_, members) -> {
+        (_, _, members) -> {
           var etcdctl =
               Program.command("etcdctl", "--endpoints=" + members.getLast().endpoint())
                   .with("--user=root:root", "--command-timeout=1m", "member");
@@ -73,7 +77,7 @@ final class MovedClientsIT {
   void partition() throws IOException {
     assertNothingIsLost(
         15,
-        (cluster, members) -> {
+        (cluster, _, members) -> {
           cluster.network().isolate(members.getFirst().name());
           members.getFirst().program().awaitLine("drains its clients", BOUND);
         });
@@ -89,10 +93,12 @@ final class MovedClientsIT {
                   .with("-count=" + CLIENTS, "-ttl=" + ttlSeconds)
                   .start()) {
         clients.awaitLine("ready", Duration.ofMinutes(10));
-        move.make(cluster, members);
+        move.make(cluster, balancer, members);
         clients.endInput();
         assertThat(clients.awaitExit(BOUND)).isZero();
-        assertThat(clients.output()).contains("lost sessions: 0, ended watches: 0");
+        assertThat(clients.output())
+            .as("%s%s", clients.errors(), cluster.logTails())
+            .contains("lost sessions: 0, ended watches: 0");
       }
     }
   }

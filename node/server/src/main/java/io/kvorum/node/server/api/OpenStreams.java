@@ -1,19 +1,16 @@
 package io.kvorum.node.server.api;
 
-import java.util.function.LongPredicate;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.kvorum.node.transport.internals.CurrentExecutor;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The open long-lived client calls. The member ends all of them when it stops. It ends those that
@@ -74,6 +71,15 @@ public final class OpenStreams {
   /// Ends all calls, so that their clients move to another member.
   public void endAll() {
     end(_ -> true);
+  }
+
+  public int size() {
+    return streams.size();
+  }
+
+  /// Ends calls until at most this many are left.
+  public void endAllBut(long kept) {
+    end(_ -> streams.size() > kept);
   }
 
   /// Ends the calls that clients open again by themselves.

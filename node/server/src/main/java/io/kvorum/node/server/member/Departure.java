@@ -25,7 +25,16 @@ final class Departure implements Departures {
   /// How long a removal waits for the member's clients. etcdctl waits five seconds in all.
   private static final long DRAIN_MILLIS = 2_500;
 
-  /// How much longer it waits for another member's answer.
+  /// The other members take this many streams at once.
+  private static final int FEW_STREAMS = 20;
+
+  private static final long SPREAD_MILLIS_PER_STREAM = 10;
+
+  /// Below [#DRAIN_MILLIS]. A client that knows no other member waits this much longer for a
+  /// restart.
+  private static final long MAX_SPREAD_MILLIS = 2_000;
+
+  /// How much longer a removal waits for another member's answer.
   private static final long ANSWER_MILLIS = 500;
 
   /// Well below the time limit of a graceful stop.
@@ -81,6 +90,7 @@ final class Departure implements Departures {
           long deadline = deadlineAfter(DRAIN_MILLIS);
           listeners.drain(DRAIN_MILLIS + config.timing().requestTimeoutMillis());
           handOver();
+          spread(parts.streams());
           BooleanSupplier drained =
               () -> {
                 parts.streams().endAll();
@@ -91,6 +101,19 @@ final class Departure implements Departures {
           }
         },
         Thread.ofVirtual().name("departure")::start);
+  }
+
+  /// Ends many streams gradually, after their connections were drained. In the first half of the
+  /// time, clients connect elsewhere and still renew their leases here.
+  static void spread(OpenStreams streams) {
+    long count = streams.size();
+    long millis = Math.min((count - FEW_STREAMS) * SPREAD_MILLIS_PER_STREAM, MAX_SPREAD_MILLIS);
+    long deadline = deadlineAfter(millis);
+    for (long left = millis; left > 0 && streams.size() > 0; ) {
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(SPREAD_MILLIS_PER_STREAM));
+      left = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
+      streams.endAllBut(2 * count * left / millis);
+    }
   }
 
   /// A deleted namespace stops all members and agents at once. The agents need this cluster's log

@@ -265,6 +265,9 @@ public final class RunningMember implements Member {
     // The connections close first. etcd's Go client logs in before it resumes a watch, and ends the
     // watch if the next server does not know that token.
     listeners.drain(Integer.MAX_VALUE);
+    if (graceful && local.raft.cluster().members().size() > 1) {
+      Departure.spread(local.streams);
+    }
     local.streams.stop();
     // Calls that outlast the drain get an answer before their connections close.
     long drainMillis = graceful ? DRAIN_MILLIS : 0;

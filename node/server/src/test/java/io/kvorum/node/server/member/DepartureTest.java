@@ -1,0 +1,38 @@
+package io.kvorum.node.server.member;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.node.server.api.OpenStreams;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/// How a planned move ends streams. A slow machine can only end them later.
+final class DepartureTest {
+  @Test
+  void fewStreams_areNotSpread() {
+    assertThat(endsOf(20)).isEmpty();
+  }
+
+  @Test
+  void manyStreams_endEvenlyInTheSecondOfTwoSeconds() {
+    List<Duration> ends = endsOf(1_000);
+
+    assertThat(ends).hasSize(1_000);
+    for (int i = 0; i < ends.size(); i++) {
+      assertThat(ends.get(i)).isGreaterThanOrEqualTo(Duration.ofMillis(999L + i));
+    }
+  }
+
+  private static List<Duration> endsOf(int count) {
+    var streams = new OpenStreams();
+    var ends = new ArrayList<Duration>();
+    long began = System.nanoTime();
+    for (int i = 0; i < count; i++) {
+      var _ = streams.registerResumable(_ -> ends.add(Duration.ofNanos(System.nanoTime() - began)));
+    }
+    Departure.spread(streams);
+    return ends;
+  }
+}
