@@ -103,7 +103,8 @@ nav:
           - run/tls.md
           - run/users.md
           - Kubernetes permissions: run/permissions.md
-          - Ports and limits: run/security.md
+          - Securing members: run/security.md
+          - Limits and protections: run/limits.md
           - run/security-policy.md
       - Operate:
           - run/monitoring.md

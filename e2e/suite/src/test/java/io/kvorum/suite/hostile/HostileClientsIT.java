@@ -146,8 +146,9 @@ final class HostileClientsIT {
       for (int i = 0; i < WIDE_PUTS; i++) {
         put(client);
       }
-      assertThat(member.program().errors())
-          .containsOnlyOnce("rejecting new connections from clients");
+      assertThat(member.program().errors()).contains("connections from clients is reached");
+      assertThat(Http.get(metrics + "/metrics").body())
+          .containsPattern("kvorum_protections_total.reason=\"connections\". [1-9]");
       assertThat(Http.get(metrics + "/livez").status()).isEqualTo(200);
     } finally {
       client.shutdownNow();

@@ -156,7 +156,12 @@ final class OverloadIT {
     /// The last connections that the member has closed, and why.
     String closings() {
       List<String> lines =
-          member.program().errors().lines().filter(line -> line.contains("closing the")).toList();
+          member
+              .program()
+              .errors()
+              .lines()
+              .filter(line -> line.contains("connection is closed"))
+              .toList();
       return lines.reversed().stream().limit(20).collect(Collectors.joining("\n", "\n", ""));
     }
 
@@ -453,7 +458,8 @@ final class OverloadIT {
           pod.group,
           seed,
           crowds,
-          pod.metric("kvorum_client_memory_closed"),
+          pod.metric("kvorum_protections_total{reason=\"slow_client")
+              + pod.metric("kvorum_protections_total{reason=\"memory_full"),
           mostMegabytes,
           polite);
       assertThat(mostMegabytes).isLessThan(megabytes);

@@ -53,10 +53,6 @@ final class OversizedWritesIT {
   private static final long LEASE = 77;
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  private static final String APPLIED_UNANSWERED =
-      "RESOURCE_EXHAUSTED kvorum: the request was applied, but its response is"
-          + " too large for this member's memory; read the keys separately, in pages";
-
   private static final ByteString FROM = ByteString.copyFromUtf8("wide/");
   private static final ByteString TO = ByteString.copyFromUtf8("wide0");
 
@@ -72,12 +68,21 @@ final class OversizedWritesIT {
       var whole = new Deletions(client, false);
 
       var reading = TxnRequest.newBuilder().addSuccess(put("beside", ByteString.EMPTY, 0));
-      // The answer is over twice the heap. Many more ranges would be rejected before they are
-      // applied.
-      for (int i = 0; i < 4; i++) {
+      // The answer is larger than the heap.
+      for (int i = 0; i < 2; i++) {
         reading.addSuccess(RequestOp.newBuilder().setRequestRange(all()));
       }
-      assertThat(rejection(() -> kv.txn(reading.build()))).isEqualTo(APPLIED_UNANSWERED);
+      assertThat(kv.txn(reading.build()).getResponsesList())
+          .extracting(each -> each.getResponseRange().getKvsCount())
+          .containsExactly(0, KEYS, KEYS);
+      reading
+          .getSuccessBuilder(1)
+          .getRequestRangeBuilder()
+          .setSortTarget(RangeRequest.SortTarget.VALUE);
+      assertThat(rejection(() -> kv.txn(reading.build())))
+          .as("sorted values must fit")
+          .startsWith(
+              "RESOURCE_EXHAUSTED kvorum: the request was applied, but its response is too large");
       assertThat(client.get("beside", false).getCount()).isEqualTo(1);
 
       // The keys of a lease, while one member dies in the middle of it or next to it.

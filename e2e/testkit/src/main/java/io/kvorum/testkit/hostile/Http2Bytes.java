@@ -100,6 +100,10 @@ public final class Http2Bytes {
     return this;
   }
 
+  public Http2Bytes cancel(int stream) {
+    return frame(RST_STREAM, 0, stream, new byte[] {0, 0, 0, 8});
+  }
+
   /// Writes and clears the buffered frames.
   public void drainTo(OutputStream connection) throws IOException {
     out.writeTo(connection);

@@ -141,7 +141,7 @@ final class MemberFlags {
           MEMBER,
           duration(Duration.ZERO),
           "5s",
-          "Minimum interval between a client's pings.");
+          "Minimum interval between a client's pings. A TLS port that also serves HTTP has none.");
   static final Flag<Duration> GRPC_KEEPALIVE_INTERVAL =
       works(
           "grpc-keepalive-interval",

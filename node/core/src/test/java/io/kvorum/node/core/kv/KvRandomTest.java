@@ -84,7 +84,6 @@ final class KvRandomTest {
                 kv.apply(
                     List.of(new Committed.CommandEntry(i, 1, CommandCodec.encode(i, command))));
             if (command instanceof Operation write
-                && PastWrite.isReadable(write)
                 && applied.outcomes().getFirst() instanceof Outcome.OperationSuccess done) {
               recent.addFirst(Map.entry(write, done));
             }
@@ -106,20 +105,30 @@ final class KvRandomTest {
   }
 
   @Test
-  void nestedTransaction_isReadable_unlessItReadsBetweenTwoChanges() {
-    var read = RangeQuery.of(Bytes.EMPTY.next());
-    var delete = new Command.DeleteRange(read.key(), Bytes.EMPTY, true);
-    var either = new Command.Txn(List.of(), List.of(delete), List.of(read, delete));
+  void responseFromTheHistory_showsAKeyBetweenItsPutAndItsDeletion() {
+    var read = RangeQuery.of(Bytes.utf8("a"), Bytes.utf8("z"));
+    var put = Command.Put.of(Bytes.utf8("k"), Bytes.utf8("v"));
+    var delete = new Command.DeleteRange(read.key(), read.rangeEnd(), true);
+    var putting = new Command.Txn(List.of(), List.of(read, put, read), List.of());
+    var deleting = new Command.Txn(List.of(), List.of(delete, read, delete), List.of());
+    var txn = new Command.Txn(List.of(), List.of(putting, deleting), List.of());
 
-    assertThat(PastWrite.isReadable(new Command.Txn(List.of(), List.of(either, read), List.of())))
-        .isTrue();
-    assertThat(PastWrite.isReadable(new Command.Txn(List.of(), List.of(delete, either), List.of())))
-        .isFalse();
+    Applied applied =
+        KvStateMachine.open(new MemoryStore())
+            .apply(List.of(new Committed.CommandEntry(1, 1, CommandCodec.encode(1, txn))));
+
+    var done = (Outcome.OperationSuccess) applied.outcomes().getFirst();
+    try (ReadView view = applied.view()) {
+      assertThat(readAgain(view, Map.entry(txn, done))).isEqualTo(done);
+    }
   }
 
   private static Outcome readAgain(
       ReadView view, Map.Entry<Operation, Outcome.OperationSuccess> write) {
-    return new PastWrite(view, Outcome.AnswerOmitted.of(write.getValue()), ResponseBudget.ENDLESS)
+    return new PastWrite(
+            view,
+            Outcome.AnswerOmitted.of(write.getValue()),
+            (from, range) -> range.read(from, ResponseBudget.ENDLESS))
         .read(write.getKey());
   }
 

@@ -2,6 +2,7 @@ package io.kvorum.node.proxy.grpc;
 
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.transport.limits.ConnectionMemory;
+import io.kvorum.node.transport.logging.Protection;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +41,7 @@ final class ChunkBacklog {
   private void stalled() {
     mayStall = mayStall || stallPermits.tryAcquire();
     if (!mayStall) {
+      Protection.SLOW_CLIENT.record(client, "it has stopped reading a response");
       breakOff.run();
     }
   }

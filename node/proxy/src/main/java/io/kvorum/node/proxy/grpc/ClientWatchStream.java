@@ -15,6 +15,8 @@ import io.kvorum.node.proxy.grpc.MemberWatchStream.MemberWatch;
 import io.kvorum.node.proxy.grpc.MemberWatchStream.ReplyListener;
 import io.kvorum.node.transport.limits.ConnectionMemory;
 import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.logging.Protection;
+import io.kvorum.node.transport.rpc.ApiError;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -52,8 +54,9 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
       "kvorum: too many watchers for this proxy's memory, cancel some or raise its memory limit";
 
   private static final Status TOO_SLOW =
-      Status.UNAVAILABLE.withDescription(
-          "the client is too slow to receive the fragments of a large revision; restart the watch");
+      Protection.SLOW_CLIENT.register(
+          Status.UNAVAILABLE.withDescription(
+              "the client is too slow to receive the fragments of a large revision; restart the watch"));
 
   private final ServerCall<RawMessage, RawMessage> client;
   private final SharedWatches shared;
@@ -81,6 +84,8 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
 
   private boolean headersSent;
   private boolean requestHeldBack;
+  private boolean isHalfClosed;
+  private boolean hadWatch;
   private boolean ended;
   private long nextId;
   private long watchBytes;
@@ -147,6 +152,14 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     maybeReadRequest();
   }
 
+  /// The watches continue, as in etcd. The stream ends with the last of them.
+  void halfClosed() {
+    isHalfClosed = true;
+    if (hadWatch && watches.isEmpty() && asked.isEmpty()) {
+      end(ApiError.WATCH_CANCELED.status(), new Metadata());
+    }
+  }
+
   private void maybeReadRequest() {
     if (requestHeldBack
         && !ended
@@ -161,6 +174,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   private void create(WatchCreateRequest request) {
     var watch = new ClientWatch(this, identity, request);
     if (!shared.maybeAdmit(watch, watchBytes)) {
+      Protection.WATCHERS.record(connection, "a watch is rejected");
       inTurn(new Asked.Rejection());
       return;
     }
@@ -298,6 +312,9 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     watch.setPlace(new Place.Ended());
     watchBytes -= watch.bytes();
     shared.release(watch);
+    if (isHalfClosed) {
+      shared.dependencies().hub().execute(this::halfClosed);
+    }
     lagging.remove(watch);
     waiting.remove(watch);
     SharedWatch sharedWatch = shared.sharedWatchOf(watch);
@@ -455,6 +472,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
         long id = wanted != 0 ? wanted : newId();
         watch.announce(id);
         watches.put(id, watch);
+        hadWatch = true;
         shared.dependencies().metrics().watchers.increment();
         send(watch, reply);
       }

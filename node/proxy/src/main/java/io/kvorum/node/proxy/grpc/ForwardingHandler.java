@@ -56,7 +56,7 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
 
     /// Null if the response must come whole.
     private final @Nullable ResponseChunks chunks =
-        limits.maySplit(method) ? ResponseChunks.OF_CALL.get() : null;
+        limits.maySplit() ? ResponseChunks.OF_CALL.get() : null;
 
     private final ChunkBacklog backlog =
         limits.backlog(() -> Objects.requireNonNull(chunks).reject());
@@ -81,7 +81,7 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
       ClientCall<RawMessage, RawMessage> open = member;
       if (open == null) {
         headers.discardAll(ResponseChunks.SPLIT);
-        if (chunks != null) {
+        if (chunks != null && !rewriting.mayWrite()) {
           headers.put(ResponseChunks.SPLIT, "true");
         }
         open =

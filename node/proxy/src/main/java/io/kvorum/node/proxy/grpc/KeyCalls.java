@@ -29,6 +29,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Rewrites forwarded calls: applies the namespace, caches reads, and evicts cached reads on
@@ -170,6 +171,12 @@ final class KeyCalls {
     }
   }
 
+  private static boolean onlyReads(TxnRequest txn) {
+    return Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
+        .allMatch(each ->
+            each.hasRequestTxn() ? onlyReads(each.getRequestTxn()) : each.hasRequestRange());
+  }
+
   /// The parser of a message type, and its rewrite for the namespace.
   private record Codec<M extends Message>(Parser<M> parser, UnaryOperator<M> change) {
     M read(RawMessage raw) throws InvalidProtocolBufferException {
@@ -195,6 +202,11 @@ final class KeyCalls {
       Q read = requests.read(raw);
       request = read;
       return namespace.isEmpty() ? raw : RawMessage.of(requests.change().apply(read).toByteArray());
+    }
+
+    @Override
+    public boolean mayWrite() {
+      return !(request instanceof TxnRequest txn && onlyReads(txn));
     }
 
     @Override

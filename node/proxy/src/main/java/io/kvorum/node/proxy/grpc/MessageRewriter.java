@@ -21,6 +21,12 @@ interface MessageRewriter {
     return null;
   }
 
+  /// Whether the request may change keys. Its response must then come whole: the cache needs it,
+  /// and a client repeats a call whose chunks break off. Called after [#request].
+  default boolean mayWrite() {
+    return false;
+  }
+
   /// Rewrites a member's response for the client.
   default RawMessage response(RawMessage response) throws InvalidProtocolBufferException {
     return response;

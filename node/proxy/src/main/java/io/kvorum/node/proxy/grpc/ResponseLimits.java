@@ -6,6 +6,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.logging.Protection;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -17,8 +18,9 @@ final class ResponseLimits {
   private static final int SMALL_BYTES = 256 << 10;
 
   private static final Status NO_ROOM =
-      Status.RESOURCE_EXHAUSTED.withDescription(
-          "kvorum: the request was served, but the proxy has no memory for its response");
+      Protection.RESPONSE_SIZE.register(
+          Status.RESOURCE_EXHAUSTED.withDescription(
+              "kvorum: the request was served, but the proxy has no memory for its response"));
 
   private final ClientMemory memory;
   private final ProxyHeap heap;
@@ -42,10 +44,9 @@ final class ResponseLimits {
     return maxBytes;
   }
 
-  /// Chunks are not parsed. A namespace needs that, and so does the cache after a write.
-  boolean maySplit(MethodDescriptor<?, ?> method) {
-    return namespace.isEmpty()
-        && !method.getFullMethodName().equals(KVGrpc.getDeleteRangeMethod().getFullMethodName());
+  /// Chunks are not parsed, and a namespace needs that.
+  boolean maySplit() {
+    return namespace.isEmpty();
   }
 
   /// Returns one for the current call.

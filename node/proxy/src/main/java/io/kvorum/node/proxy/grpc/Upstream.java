@@ -10,6 +10,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.node.config.Endpoint;
 import io.kvorum.node.config.ProxyConfig;
 import io.kvorum.node.net.background.Timers;
+import io.kvorum.node.transport.limits.TcpKeepAlive;
 import io.kvorum.node.transport.port.EventLoops;
 import io.kvorum.node.transport.tls.ClientTls;
 import io.netty.channel.ChannelOption;
@@ -61,8 +62,9 @@ final class Upstream implements AutoCloseable {
     NettyChannelBuilder builder =
         NettyChannelBuilder.forTarget(MemberResolver.SCHEME + ":///members")
             .eventLoopGroup(loops.group())
-            .channelType(
-                loops.nativeTransport() ? EpollSocketChannel.class : NioSocketChannel.class)
+            .channelFactory(() ->
+                TcpKeepAlive.enable(
+                    loops.nativeTransport() ? new EpollSocketChannel() : new NioSocketChannel()))
             .directExecutor()
             .defaultServiceConfig(ROUND_ROBIN)
             .disableServiceConfigLookUp()

@@ -33,9 +33,10 @@ final class WatchCalls implements ServerCallHandler<RawMessage, RawMessage> {
         shared.dependencies().hub().execute(() -> stream.request(request));
       }
 
-      // After a half-close the watches continue until the client disconnects, as in etcd.
       @Override
-      public void onHalfClose() {}
+      public void onHalfClose() {
+        shared.dependencies().hub().execute(stream::halfClosed);
+      }
 
       @Override
       public void onCancel() {

@@ -8,6 +8,7 @@ import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.mvcc.Event;
+import io.kvorum.node.transport.logging.Protection;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -59,6 +60,7 @@ record WatchReplyReader(Namespace namespace, ProxyHeap heap)
     }
     response.mergeFrom(head.build().toByteString());
     if (!fits) {
+      Protection.RESPONSE_SIZE.record(null, "a revision is too large for its watch");
       long revision = response.getEvents(0).getKv().getModRevision();
       response
           .clearEvents()

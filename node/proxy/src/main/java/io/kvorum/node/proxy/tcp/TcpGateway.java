@@ -8,6 +8,8 @@ import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.proxy.endpoints.ClientEndpoints;
 import io.kvorum.node.proxy.endpoints.ClientEndpoints.Preferred;
+import io.kvorum.node.transport.limits.TcpKeepAlive;
+import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.port.EventLoops;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
@@ -20,7 +22,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.channel.socket.SocketChannel;
-import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.io.IOException;
 import java.net.BindException;
@@ -30,12 +31,9 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.channels.ServerSocketChannel;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
-import jdk.net.ExtendedSocketOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,24 +43,10 @@ public final class TcpGateway implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(TcpGateway.class);
 
-  private static final int BACKLOG = 1_024;
   private static final int CONNECT_TIMEOUT_MILLIS = 3_000;
-
-  /// The idle time and interval of TCP keep-alive, which detects vanished peers. A connection is
-  /// closed after nine unanswered probes.
-  private static final int PROBE_SECONDS = 15;
-
-  private static final Map<ChannelOption<Integer>, Integer> PROBES =
-      Map.of(
-          NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPIDLE), PROBE_SECONDS,
-          NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPINTERVAL), PROBE_SECONDS,
-          NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPCOUNT), 9);
 
   /// The connection limit. Each takes two sockets, and the process needs some for itself.
   private static final int MAX_CONNECTIONS = 30_000;
-
-  /// The minimum interval between "out of sockets" warnings.
-  private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /// When this much is buffered for one side, the other side is no longer read.
   private static final WriteBufferWaterMark HELD = new WriteBufferWaterMark(32 << 10, 128 << 10);
@@ -73,15 +57,11 @@ public final class TcpGateway implements AutoCloseable {
   private final Channel listener;
   private final AtomicInteger connections = new AtomicInteger();
 
-  /// When the last "out of sockets" warning was logged.
-  private final AtomicLong lastWarningNanos;
-
   /// A client's connection, and the relay that buffers its first bytes.
   private record Arrival(SocketChannel client, TcpRelay relay) {}
 
   private TcpGateway(ProxyConfig.Gateway config, ListenAddress own, List<Preferred> endpoints) {
     this.own = own;
-    this.lastWarningNanos = new AtomicLong(System.nanoTime() - WARNING_INTERVAL_NANOS);
     this.loops = EventLoops.startOnSelectors("gateway-io");
     this.remotes = new EndpointBalancer(endpoints);
     InetSocketAddress address = config.listen().listenAddress();
@@ -89,17 +69,15 @@ public final class TcpGateway implements AutoCloseable {
         new ServerBootstrap()
             .group(loops.group())
             .channel(loops.serverChannel())
-            .option(ChannelOption.SO_BACKLOG, BACKLOG)
             .childOption(ChannelOption.AUTO_READ, false)
             .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
             .childOption(ChannelOption.TCP_NODELAY, true)
-            .childOption(ChannelOption.SO_KEEPALIVE, true)
             .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, HELD)
             .childHandler(
                 new ChannelInitializer<SocketChannel>() {
                   @Override
                   protected void initChannel(SocketChannel client) {
-                    PROBES.forEach(client.config()::setOption);
+                    TcpKeepAlive.enable(client);
                     accept(client);
                   }
                 })
@@ -157,7 +135,7 @@ public final class TcpGateway implements AutoCloseable {
 
   private void accept(SocketChannel client) {
     if (connections.incrementAndGet() > MAX_CONNECTIONS) {
-      LOG.warn("rejecting a connection: the limit of {} connections is reached", MAX_CONNECTIONS);
+      Protection.CONNECTIONS.record(client.remoteAddress(), "the gateway has too many connections");
       var _ = client.close();
     } else {
       var arrival = new Arrival(client, new TcpRelay());
@@ -233,7 +211,9 @@ public final class TcpGateway implements AutoCloseable {
   /// Tries another member after a failed connection, unless this process is out of sockets.
   private void failed(Arrival arrival, Endpoint remote, Throwable cause, int tries) {
     if (isLocalExhaustion(cause)) {
-      logWarning(cause);
+      Protection.CONNECTIONS.record(
+          arrival.client().remoteAddress(),
+          "cannot open a socket; check the limit of open files (ulimit -n): " + cause.getMessage());
       var _ = arrival.client().close();
     } else {
       left(remote, cause);
@@ -255,32 +235,19 @@ public final class TcpGateway implements AutoCloseable {
     }
   }
 
-  private void logWarning(Throwable cause) {
-    long now = System.nanoTime();
-    long before = lastWarningNanos.get();
-    if (now - before >= WARNING_INTERVAL_NANOS && lastWarningNanos.compareAndSet(before, now)) {
-      LOG.warn(
-          "cannot open a socket while {} connections are open; check the limit of"
-              + " open files (ulimit -n): {}",
-          connections.get(),
-          cause.getMessage());
-    }
-  }
-
   private Bootstrap dialler() {
     return new Bootstrap()
         .channel(NioSocketChannel.class)
         .option(ChannelOption.AUTO_READ, false)
         .option(ChannelOption.ALLOW_HALF_CLOSURE, true)
         .option(ChannelOption.TCP_NODELAY, true)
-        .option(ChannelOption.SO_KEEPALIVE, true)
         .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
         .option(ChannelOption.WRITE_BUFFER_WATER_MARK, HELD)
         .handler(
             new ChannelInitializer<>() {
               @Override
               protected void initChannel(Channel channel) {
-                PROBES.forEach(channel.config()::setOption);
+                TcpKeepAlive.enable(channel);
               }
             });
   }

@@ -325,7 +325,8 @@ public final class KvService implements BindableService {
     protected void answered(Answer answer) {
       if (late != null
           && answer instanceof Answer.Applied(Outcome outcome)
-          && maybeDefer(late, outcome)) {
+          && withinMemory(late, outcome) instanceof Outcome.AnswerOmitted leftOut) {
+        late.send(leftOut);
         memory.close();
       } else {
         super.answered(answer);
@@ -339,7 +340,7 @@ public final class KvService implements BindableService {
       }
     }
 
-    private boolean maybeDefer(LateResponse<T> later, Outcome outcome) {
+    private Outcome withinMemory(LateResponse<T> later, Outcome outcome) {
       if (outcome instanceof Outcome.OperationSuccess done) {
         long bytes = bytes(done);
         // After a dry run the memory is reserved already.
@@ -348,9 +349,9 @@ public final class KvService implements BindableService {
                 || memory.isUnused()
                 || bytes <= later.prepaidBytes()
                 || memory.maybeAdd(bytes);
-        return !fits && later.maybeSend(Outcome.AnswerOmitted.of(done));
+        return fits ? done : Outcome.AnswerOmitted.of(done);
       }
-      return outcome instanceof Outcome.AnswerOmitted leftOut && later.maybeSend(leftOut);
+      return outcome;
     }
 
     abstract T response(Outcome.Success success);

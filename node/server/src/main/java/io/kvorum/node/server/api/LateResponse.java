@@ -8,22 +8,19 @@ import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
-import io.kvorum.node.core.kv.model.RangeResult;
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.model.TxnWork;
 import io.kvorum.node.core.kv.read.PastWrite;
 import io.kvorum.node.core.kv.read.ReadView;
-import io.kvorum.node.proto.etcd.DeleteRangeResponse;
 import io.kvorum.node.transport.limits.Upload;
 import io.kvorum.node.transport.rpc.ApiError;
-import io.kvorum.node.transport.rpc.ResponseChunks;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Answers a write whose response found no memory when it was applied. It waits like any read, and
-/// then reads the response from the history. The previous values of a delete may go in chunks.
+/// then reads the response from the history.
 final class LateResponse<T> extends ViewRead<T> {
   private final Function<Outcome.Success, T> response;
   private Outcome.@Nullable AnswerOmitted applied;
@@ -39,10 +36,7 @@ final class LateResponse<T> extends ViewRead<T> {
       Operation write,
       StreamObserver<T> client,
       Function<Outcome.Success, T> response) {
-    super(
-        backend,
-        client,
-        write instanceof Command.DeleteRange ? ResponseChunks.OF_CALL.get() : null);
+    super(backend, client);
     this.response = response;
   }
 
@@ -86,14 +80,10 @@ final class LateResponse<T> extends ViewRead<T> {
     releaseView();
   }
 
-  /// Takes over the call, unless the history cannot tell its response.
-  boolean maybeSend(Outcome.AnswerOmitted leftOut) {
-    if (!PastWrite.isReadable(write())) {
-      return false;
-    }
+  /// Takes over the call.
+  void send(Outcome.AnswerOmitted leftOut) {
     applied = leftOut;
     start(true);
-    return true;
   }
 
   /// How much of the response fits in the memory of the request, whose copies are gone by now. If
@@ -146,22 +136,15 @@ final class LateResponse<T> extends ViewRead<T> {
   @Override
   protected Outcome read(ReadView view, ResponseBudget room) {
     long[] prepaid = {prepaidBytes()};
+    ResponseBudget budget = bytes -> (prepaid[0] -= bytes) >= 0 || room.maybeTake(bytes);
     return new PastWrite(
-            view,
-            Objects.requireNonNull(applied),
-            bytes -> (prepaid[0] -= bytes) >= 0 || room.maybeTake(bytes))
+            view, Objects.requireNonNull(applied), (from, range) -> range.read(from, budget))
         .read(write());
   }
 
   @Override
   Outcome measure(ReadView view, ResponseScan scan) {
-    var delete = (Command.DeleteRange) write();
-    Outcome.AnswerOmitted done = Objects.requireNonNull(applied);
-    RangeQuery range = RangeQuery.of(delete.key(), delete.rangeEnd()).withRevision(done.before());
-    Outcome outcome = scan.measure(view, range, DeleteRangeResponse.PREV_KVS_FIELD_NUMBER);
-    return outcome instanceof Outcome.Ranged(_, RangeResult result)
-        ? new Outcome.Deleted(done.revision(), result.count(), List.of())
-        : outcome;
+    return new PastWrite(view, Objects.requireNonNull(applied), scan::measure).read(write());
   }
 
   @Override

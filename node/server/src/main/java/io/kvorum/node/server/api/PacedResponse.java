@@ -4,6 +4,7 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.ResponseChunks;
 import io.netty.buffer.ByteBuf;
@@ -155,6 +156,7 @@ final class PacedResponse {
           goOn();
         });
       } else {
+        Protection.SLOW_CLIENT.record(call.share(), "the rest of its response is compacted");
         ApiError error = ApiErrors.of(new Outcome.RevisionCompacted(from.compactRevision()));
         call.connection.execute(() -> {
           end();

@@ -8,10 +8,10 @@ import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.RangeResult;
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.read.KeyValueFormat;
-import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.RangeScan;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.proto.etcd.DeleteRangeResponse;
+import io.kvorum.node.proto.etcd.PutResponse;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.ResponseOp;
@@ -23,7 +23,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// The response to a range, a delete or a read-only transaction, with key-values from the store.
+/// The response to a range, a delete or a transaction, with key-values from the store.
 final class ResponseScan {
   /// The ranges that are measured, and not yet among the parts.
   private final ArrayDeque<RangeScan> measured = new ArrayDeque<>();
@@ -31,7 +31,6 @@ final class ResponseScan {
   /// What is still to be written.
   private final ArrayDeque<Part> parts = new ArrayDeque<>();
 
-  private final PageCounts counts;
   private final ResponseBudget room;
   private int largestBytes;
 
@@ -39,60 +38,61 @@ final class ResponseScan {
 
   private record Fields(ByteString bytes) implements Part {}
 
-  private record KeyValues(RangeScan scan) implements Part {}
+  private record KeyValues(RangeScan scan, int field) implements Part {}
 
-  ResponseScan(PageCounts counts, ResponseBudget room) {
-    this.counts = counts;
+  ResponseScan(ResponseBudget room) {
     this.room = room;
   }
 
   /// Measures the next range of the response.
   Outcome measure(ReadView view, RangeQuery query) {
-    return measure(view, query, RangeResponse.KVS_FIELD_NUMBER);
+    return measure(view, new RangeScan(query, view.revisionOf(query)));
   }
 
-  Outcome measure(ReadView view, RangeQuery query, int field) {
-    if (!room.maybeTake(
-        (long) ResponseBudget.OVERHEAD_BYTES + query.key().length() + query.rangeEnd().length())) {
-      return new Outcome.AnswerTooLarge();
-    }
-    var scan = new RangeScan(query, view.revisionOf(query), tag(field));
-    Outcome outcome = scan.measure(view, counts, room);
+  Outcome measure(ReadView view, RangeScan scan) {
+    Outcome outcome = scan.measure(view, room);
     measured.add(scan);
     largestBytes = Math.max(largestBytes, scan.largestBytes());
     return outcome;
   }
 
   /// Puts the measured ranges in their places.
-  void arrange(ResponseHeader header, Outcome.Success outcome) {
+  void arrange(ResponseHeader header, Outcome.OperationSuccess outcome) {
     parts.addAll(partsOf(header, outcome));
   }
 
-  private List<Part> partsOf(ResponseHeader header, Outcome.Success outcome) {
-    if (outcome instanceof Outcome.Ranged(_, RangeResult result)) {
-      return List.of(
-          fields(RangeResponse.newBuilder().setHeader(header)),
-          new KeyValues(measured.remove()),
-          fields(RangeResponse.newBuilder().setMore(result.more()).setCount(result.count())));
-    }
-    if (outcome instanceof Outcome.Deleted(long revision, long count, _)) {
-      return List.of(
-          fields(
-              DeleteRangeResponse.newBuilder()
-                  .setHeader(header.toBuilder().setRevision(revision))
-                  .setDeleted(count)),
-          new KeyValues(measured.remove()));
-    }
-    var done = (Outcome.TxnDone) outcome;
+  private List<Part> partsOf(ResponseHeader header, Outcome.OperationSuccess outcome) {
+    return switch (outcome) {
+      case Outcome.Ranged(_, RangeResult result) ->
+          List.of(
+              fields(RangeResponse.newBuilder().setHeader(header)),
+              new KeyValues(measured.remove(), RangeResponse.KVS_FIELD_NUMBER),
+              fields(RangeResponse.newBuilder().setMore(result.more()).setCount(result.count())));
+      case Outcome.PutDone _ ->
+          List.of(
+              fields(PutResponse.newBuilder().setHeader(header)),
+              new KeyValues(measured.remove(), PutResponse.PREV_KV_FIELD_NUMBER));
+      case Outcome.Deleted(_, long count, _) ->
+          List.of(
+              fields(DeleteRangeResponse.newBuilder().setHeader(header).setDeleted(count)),
+              new KeyValues(measured.remove(), DeleteRangeResponse.PREV_KVS_FIELD_NUMBER));
+      case Outcome.TxnDone done -> partsOfTxn(header, done);
+    };
+  }
+
+  private List<Part> partsOfTxn(ResponseHeader header, Outcome.TxnDone done) {
     var all = new ArrayList<Part>();
     all.add(fields(TxnResponse.newBuilder().setHeader(header).setSucceeded(done.succeeded())));
     for (Outcome.OperationSuccess inner : done.responses()) {
       List<Part> response =
           partsOf(ResponseHeader.newBuilder().setRevision(inner.revision()).build(), inner);
       int field =
-          inner instanceof Outcome.Ranged
-              ? ResponseOp.RESPONSE_RANGE_FIELD_NUMBER
-              : ResponseOp.RESPONSE_TXN_FIELD_NUMBER;
+          switch (inner) {
+            case Outcome.Ranged _ -> ResponseOp.RESPONSE_RANGE_FIELD_NUMBER;
+            case Outcome.PutDone _ -> ResponseOp.RESPONSE_PUT_FIELD_NUMBER;
+            case Outcome.Deleted _ -> ResponseOp.RESPONSE_DELETE_RANGE_FIELD_NUMBER;
+            case Outcome.TxnDone _ -> ResponseOp.RESPONSE_TXN_FIELD_NUMBER;
+          };
       all.addAll(nested(TxnResponse.RESPONSES_FIELD_NUMBER, nested(field, response)));
     }
     return all;
@@ -119,7 +119,7 @@ final class ResponseScan {
         .mapToLong(part ->
             switch (part) {
               case Fields(ByteString bytes) -> bytes.size();
-              case KeyValues(RangeScan scan) -> scan.remainingBytes();
+              case KeyValues(RangeScan scan, _) -> scan.remainingBytes();
             })
         .sum();
   }
@@ -143,8 +143,9 @@ final class ResponseScan {
           }
           chunk.writeBytes(bytes.toByteArray());
         }
-        case KeyValues(RangeScan scan) -> {
-          boolean isReadable = scan.maybeWrite(view, chunk.writableBytes(), chunk::writeBytes);
+        case KeyValues(RangeScan scan, int field) -> {
+          boolean isReadable =
+              scan.maybeWrite(view, tag(field), chunk.writableBytes(), chunk::writeBytes);
           if (scan.remainingBytes() > 0) {
             return isReadable;
           }

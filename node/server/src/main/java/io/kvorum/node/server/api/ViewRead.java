@@ -40,7 +40,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   static final long MAX_WHOLE_BYTES = 8 << 20;
 
   /// Null if the response must be built whole.
-  final @Nullable ResponseChunks chunks;
+  final @Nullable ResponseChunks chunks = ResponseChunks.OF_CALL.get();
 
   /// Confined to the event loop.
   private @Nullable PacedResponse paced;
@@ -57,12 +57,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   final long beganNanos = System.nanoTime();
 
   protected ViewRead(Backend backend, StreamObserver<T> client) {
-    this(backend, client, ResponseChunks.OF_CALL.get());
-  }
-
-  ViewRead(Backend backend, StreamObserver<T> client, @Nullable ResponseChunks chunks) {
     super(backend, client);
-    this.chunks = chunks;
 
     if (client instanceof ServerCallStreamObserver<T> call) {
       call.setOnCancelHandler(this::cancelled);
@@ -218,13 +213,13 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
 
   private void serveInChunks(ReadView view, ResponseChunks out) {
     memory.upTo(Long.MAX_VALUE).startAgain();
-    var scan = new ResponseScan(backend.pageCounts(), memory);
+    var scan = new ResponseScan(memory);
     Outcome outcome = measure(view, scan);
-    if (!(outcome instanceof Outcome.Success success)) {
+    if (!(outcome instanceof Outcome.OperationSuccess success)) {
       answer(outcome);
       return;
     }
-    scan.arrange(header(view.revision()), success);
+    scan.arrange(header(success.revision()), success);
     var response = new PacedResponse(this, scan, out);
     if (scan.remainingBytes() > Integer.MAX_VALUE) {
       fail(ApiError.ANSWER_TOO_LARGE);

@@ -30,6 +30,7 @@ import io.kvorum.node.server.pipeline.scheduling.WriteScheduler;
 import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.Upload;
+import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.rpc.ApiError;
 import java.util.ArrayList;
 import java.util.List;
@@ -253,18 +254,26 @@ public final class WriteAdmission implements StateObserver {
       // Encoding makes two more copies, and every member parses the entry.
       if ((inner instanceof Command.Txn txn && TxnWork.of(txn).bytes() > fitting)
           || (inner instanceof Command.Put put && put.value().length() > fitting)) {
-        return ApiError.REQUEST_TOO_LARGE;
+        return recorded(ApiError.REQUEST_TOO_LARGE);
       }
       entry = CommandCodec.encode(ids.next(), command);
       if (requestBytesOf(inner, entry) > Math.min(maxRequestBytes, fitting)) {
-        return ApiError.REQUEST_TOO_LARGE;
+        return fitting < maxRequestBytes
+            ? recorded(ApiError.REQUEST_TOO_LARGE)
+            : ApiError.REQUEST_TOO_LARGE;
       }
       if (CommandCheck.storesLongKey(inner)) {
-        return ApiError.KEY_TOO_LONG;
+        return recorded(ApiError.KEY_TOO_LONG);
       }
       return entry.length > MAX_ADDITION_BYTES && backend.accounts().wouldGrow(inner)
-          ? ApiError.REQUEST_TOO_LARGE
+          ? recorded(ApiError.REQUEST_TOO_LARGE)
           : null;
+    }
+
+    /// Counts a rejection by another limit than `--max-request-bytes`, which etcd has too.
+    private ApiError recorded(ApiError error) {
+      Protection.REQUEST_SIZE.record(call.share(), error.text());
+      return error;
     }
 
     private boolean maybeEstimate(Command command) {
@@ -331,7 +340,8 @@ public final class WriteAdmission implements StateObserver {
       switch (scheduler.offer(ticket())) {
         case STARTS -> proposeAll(List.of(this));
         case WAITS_IN_QUEUE -> {}
-        case WAITS_FOR_SPACE -> backend.counters().writesDelayed.increment();
+        case WAITS_FOR_SPACE ->
+            Protection.SPACE_WAIT.record(call.share(), "a write waits for space");
         case REJECTED -> answer(new Answer.TooManyRequests());
       }
     }

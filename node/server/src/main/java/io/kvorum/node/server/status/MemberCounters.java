@@ -7,7 +7,6 @@ import java.util.concurrent.atomic.LongAdder;
 /// A member's counters and gauges.
 public final class MemberCounters {
   public final LongAdder proposalsFailed = new LongAdder();
-  public final LongAdder writesDelayed = new LongAdder();
   public final LongAdder applyCpuNanos = new LongAdder();
   public final LongAdder readsFailed = new LongAdder();
   public final LongAdder leaderChanges = new LongAdder();

@@ -157,7 +157,7 @@ final class ListingsTest {
   }
 
   private static void compareWithChunks(Member member, Command.Txn txn, RandomGenerator random) {
-    var scan = new ResponseScan(new PageCounts(), ResponseBudget.ENDLESS);
+    var scan = new ResponseScan(ResponseBudget.ENDLESS);
     Outcome measured = member.view.txn(txn, scan::measure);
     Outcome whole = member.view.txn(txn, new PageCounts(), ResponseBudget.ENDLESS);
     if (!(whole instanceof Outcome.TxnDone done)) {
@@ -165,7 +165,7 @@ final class ListingsTest {
       return;
     }
     byte[] expected = ResponseWriter.txn(header(1), done).toByteArray();
-    scan.arrange(header(1), (Outcome.Success) measured);
+    scan.arrange(header(1), (Outcome.OperationSuccess) measured);
     assertThat(scan.remainingBytes()).isEqualTo(expected.length);
     long compacted = member.view.compactRevision();
     ByteBuf all = Unpooled.buffer();

@@ -141,7 +141,7 @@ final class JsonCallsTest {
         new ListenersFixture("http") {
           @Override
           ClientTimeouts timeouts() {
-            return new ClientTimeouts(10_000, 2_000, 2_000, 60_000, 2_000);
+            return new ClientTimeouts(10_000, 2_000, 2_000, 2_000);
           }
         };
     var stalled = new ArrayList<Socket>();

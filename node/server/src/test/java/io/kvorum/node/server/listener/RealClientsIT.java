@@ -230,7 +230,7 @@ final class RealClientsIT {
                   "--key-file=" + certificates.file("server.key")) {
                 @Override
                 ClientTimeouts timeouts() {
-                  return new ClientTimeouts(300, 15_000, 60_000, 120_000, 2_000);
+                  return new ClientTimeouts(300, 15_000, 60_000, 2_000);
                 }
               };
           var socket = new Socket()) {

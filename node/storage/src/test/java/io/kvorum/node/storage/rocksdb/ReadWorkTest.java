@@ -166,13 +166,12 @@ final class ReadWorkTest {
         work(
             100,
             view -> {
-              var scan =
-                  new RangeScan(
-                      ALL.withSort(SortOrder.ASCEND, target),
-                      view.revision(),
-                      KeyValueFormat.KVS_TAG);
-              Outcome outcome = scan.measure(view, pageCounts, ResponseBudget.ENDLESS);
-              assertThat(scan.maybeWrite(view, Integer.MAX_VALUE, (_, _, _) -> {})).isTrue();
+              var scan = new RangeScan(ALL.withSort(SortOrder.ASCEND, target), view.revision());
+              Outcome outcome = scan.measure(view, ResponseBudget.ENDLESS);
+              assertThat(
+                      scan.maybeWrite(
+                          view, KeyValueFormat.KVS_TAG, Integer.MAX_VALUE, (_, _, _) -> {}))
+                  .isTrue();
               return outcome;
             });
     assertThat(work.lookups()).isEqualTo(lookups);

@@ -7,10 +7,12 @@ import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.NettyServerBuilder;
 import io.kvorum.node.transport.limits.ConnectionMemory;
+import io.kvorum.node.transport.logging.Protection;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2ConnectionEncoder;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
@@ -26,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// Limits the event loop time that an HTTP/2 connection can use.
 ///
 /// The connection runs in time slices. It is closed if it floods the server with settings changes,
-/// each of which visits all its streams, or with calls that it cancels at once.
+/// each of which visits all its streams.
 public final class FrameLimits extends Http2FrameListenerDecorator {
 
   private static final int WINDOW_SECONDS = 10;
@@ -34,11 +36,10 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
   /// Clients that estimate bandwidth change their window a few times. Others never do.
   private static final int MAX_SETTINGS = 100;
 
-  /// More than a client resets when it cancels all its watches at once.
-  private static final int MAX_RESETS = 20_000;
+  /// The open calls of one connection, at a generous 32 KiB each. The client queues further ones.
+  private static final int MAX_CALLS = (int) (Runtime.getRuntime().maxMemory() >> 15);
 
-  /// A generous estimate of the memory of an idle stream.
-  private static final int STREAM_BYTES = 32 * 1024;
+  private static final AsciiString WATCH = AsciiString.of("/etcdserverpb.Watch/Watch");
 
   private static final int HEADER_BYTES = 64;
 
@@ -47,19 +48,26 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
 
   private final Function<ChannelHandlerContext, ChannelHandler> timeSlices;
   private final Http2Connection connection;
+  private final Http2ConnectionEncoder encoder;
+  private final int maxStreams;
 
   /// The stream property that releases its charge.
   private final Http2Connection.PropertyKey refund;
 
   private boolean begun;
+  private int allowedStreams = MAX_CALLS;
+  private int watchStreams;
   private long windowNanos;
   private int settingsInWindow;
 
   private FrameLimits(
       GrpcHttp2ConnectionHandler handler,
+      int maxStreams,
       Function<ChannelHandlerContext, ChannelHandler> timeSlices) {
     super(handler.decoder().frameListener());
     this.timeSlices = timeSlices;
+    this.maxStreams = maxStreams;
+    encoder = handler.encoder();
     connection = handler.connection();
     refund = connection.newKey();
     connection.addListener(
@@ -73,21 +81,20 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
         });
   }
 
-  /// Limits the resets and concurrent calls of a port's connections. A small heap lowers the call
-  /// limit.
+  /// Limits the concurrent calls of a port's connections. A small heap lowers the limit.
   public static NettyServerBuilder limit(NettyServerBuilder port, int calls) {
-    long room = Runtime.getRuntime().maxMemory() / STREAM_BYTES;
-    return port.maxConcurrentCallsPerConnection((int) Math.min(calls, room))
-        .maxRstFramesPerWindow(MAX_RESETS, WINDOW_SECONDS);
+    return port.maxConcurrentCallsPerConnection(Math.min(calls, MAX_CALLS));
   }
 
   /// Applies the limits to a new connection.
   ///
+  /// @param maxStreams how far watch streams may raise the limit on calls
   /// @param timeSlices creates the handler that passes input on in time slices
   static void install(
       GrpcHttp2ConnectionHandler handler,
+      int maxStreams,
       Function<ChannelHandlerContext, ChannelHandler> timeSlices) {
-    handler.decoder().frameListener(new FrameLimits(handler, timeSlices));
+    handler.decoder().frameListener(new FrameLimits(handler, maxStreams, timeSlices));
   }
 
   /// Returns the credentials for a gRPC-only port with these limits.
@@ -114,7 +121,7 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
           public ChannelHandler newHandler(GrpcHttp2ConnectionHandler handler) {
             // Members never wait for memory. The port has a pool of its own.
             MessageLengths.install(handler, maxMessageBytes, false);
-            install(handler, timeSlices);
+            install(handler, 0, timeSlices);
             return tls != null && plain
                 ? new PlainOrTls(handler, usual)
                 : usual.newHandler(handler);
@@ -147,10 +154,31 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
       long bytes = ConnectionMemory.CALL_BYTES + headBytes;
       account.keep(bytes);
       account.received(bytes);
-      stream.<Runnable>setProperty(refund, () -> account.keep(-bytes));
+      int watches = WATCH.contentEquals(headers.path()) ? 1 : 0;
+      watchStreams += watches;
+      stream.<Runnable>setProperty(
+          refund,
+          () -> {
+            watchStreams -= watches;
+            account.keep(-bytes);
+          });
+      if (allowedStreams < maxStreams) {
+        checkStreams(ctx, account);
+      }
     }
     super.onHeadersRead(
         ctx, streamId, headers, streamDependency, weight, exclusive, padding, endStream);
+  }
+
+  /// Watch streams need not end, so calls must not queue behind them. The pool bounds their memory.
+  private void checkStreams(ChannelHandlerContext ctx, ConnectionMemory account) {
+    if (allowedStreams - watchStreams < MAX_CALLS / 2) {
+      allowedStreams = Math.min(maxStreams, watchStreams + MAX_CALLS);
+      var raised = new Http2Settings().maxConcurrentStreams(allowedStreams);
+      var _ = encoder.writeSettings(ctx, raised, ctx.newPromise());
+    } else if (connection.numActiveStreams() == allowedStreams) {
+      Protection.STREAMS.record(account.share(), "its further calls wait until open ones end");
+    }
   }
 
   private static long bytesOf(Http2Headers headers) {
@@ -185,6 +213,7 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
       settingsInWindow = 0;
     }
     if (++settingsInWindow > MAX_SETTINGS) {
+      Protection.FRAME_FLOOD.record(ctx.channel().remoteAddress(), "its connection is closed");
       throw Http2Exception.connectionError(
           Http2Error.ENHANCE_YOUR_CALM,
           "more than %d settings in %d seconds",

@@ -58,13 +58,14 @@ public final class GrpcConnection {
   /// @param pages null for a gRPC-only port
   public void interceptFrames(
       int maxMessageBytes,
+      int maxStreams,
       Http2Requests.@Nullable ExchangeFactory pages,
       Function<ChannelHandlerContext, ChannelHandler> timeSlices) {
     MessageLengths.install(handler, maxMessageBytes, true);
     if (pages != null) {
       Http2Requests.install(handler, pages);
     }
-    FrameLimits.install(handler, timeSlices);
+    FrameLimits.install(handler, maxStreams, timeSlices);
   }
 
   /// The state of the connection and its streams.

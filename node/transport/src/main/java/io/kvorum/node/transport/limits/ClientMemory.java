@@ -3,7 +3,7 @@ package io.kvorum.node.transport.limits;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.net.limits.RequestLimit;
-import io.kvorum.node.transport.logging.RateLimitedLog;
+import io.kvorum.node.transport.logging.Protection;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.time.Duration;
@@ -18,7 +18,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
 /// The one pool of the memory that a process holds for its clients, whatever their protocol.
 ///
@@ -52,7 +51,6 @@ public final class ClientMemory {
 
   private static final long CHECK_MILLIS = 100;
 
-  private final RateLimitedLog log = new RateLimitedLog(LoggerFactory.getLogger("listener"));
   private final long capacity;
   private final LongSupplier nanos;
   private final Executor later;
@@ -94,7 +92,6 @@ public final class ClientMemory {
   /// Whether the queue has stood still for [#URGENT_WAIT], and has not been empty since.
   private boolean isStuck;
 
-  private long closedConnections;
   private boolean isCheckScheduled;
   private volatile boolean full;
 
@@ -168,11 +165,10 @@ public final class ClientMemory {
   /// The pool at one moment. The first three are in bytes.
   ///
   /// @param waiting how many reservations wait
-  /// @param closed how many connections were closed for their memory so far
-  public record Usage(long reserved, long unsent, long kept, int waiting, long closed) {}
+  public record Usage(long reserved, long unsent, long kept, int waiting) {}
 
   public synchronized Usage usage() {
-    return new Usage(reserved, unsent, allKept(), waiting.size(), closedConnections);
+    return new Usage(reserved, unsent, allKept(), waiting.size());
   }
 
   public synchronized boolean isAmple() {
@@ -357,6 +353,7 @@ public final class ClientMemory {
               rejected.add(rejection);
             });
       }
+      waiting.forEach(each -> each.maybeRecordWait(now));
       blocking = blockingGroup(now);
       for (Reservation large : List.copyOf(parked)) {
         large.waitedForRoom =
@@ -417,7 +414,10 @@ public final class ClientMemory {
             - Math.clamp((room - wanted) / 2, room / 16, room / 4);
     for (int i = 0; excess > 0; i++) {
       excess -= stalled.get(i).blocked();
-      close(stalled.get(i), "it has stopped reading or sending while others wait");
+      close(
+          stalled.get(i),
+          Protection.SLOW_CLIENT,
+          "it has stopped reading or sending while others wait");
     }
   }
 
@@ -450,7 +450,9 @@ public final class ClientMemory {
             .toList()
             .forEach(each ->
                 close(
-                    each, "the heap is nearly full, and no other client has sent as much lately")));
+                    each,
+                    Protection.MEMORY_FULL,
+                    "the heap is nearly full, and no other client has sent as much lately")));
   }
 
   /// If no connection holds much, there are too many. Those that were there first then stay.
@@ -463,7 +465,7 @@ public final class ClientMemory {
     ConnectionMemory heaviest =
         Collections.max(suspects, Comparator.comparingDouble(ConnectionMemory::weight));
     if (heaviest.weight() > LIGHT_CLIENT_BYTES) {
-      close(heaviest, "no other holds as much");
+      close(heaviest, Protection.MEMORY_FULL, "no other holds as much");
     } else {
       double least = Math.min(heaviest.weight(), ConnectionMemory.STEP_BYTES);
       close(
@@ -471,6 +473,7 @@ public final class ClientMemory {
               .filter(each -> each.weight() >= least)
               .findFirst()
               .orElse(heaviest),
+          Protection.MEMORY_FULL,
           "it is the newest of too many");
     }
   }
@@ -492,16 +495,12 @@ public final class ClientMemory {
     connections.remove(connection);
   }
 
-  private void close(ConnectionMemory connection, String why) {
-    log.warn(
-        ("closing the connection of %s: it holds %d KiB of the %d MiB that all clients share, and %s;"
-                + " fix that client or raise the memory limit")
+  private void close(ConnectionMemory connection, Protection protection, String why) {
+    protection.record(
+        connection.share(),
+        "its connection is closed: it holds %d KiB of the pool's %d MiB, and %s"
             .formatted(
-                connection.share(),
-                (connection.reportedKept + connection.inTransit()) >> 10,
-                capacity >> 20,
-                why));
-    closedConnections++;
+                (connection.reportedKept + connection.inTransit()) >> 10, capacity >> 20, why));
     forget(connection);
     connection.close();
   }

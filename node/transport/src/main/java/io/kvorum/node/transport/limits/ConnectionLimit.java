@@ -1,25 +1,17 @@
 package io.kvorum.node.transport.limits;
 
 import io.kvorum.node.transport.internals.channel.ForcedClose;
+import io.kvorum.node.transport.logging.Protection;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ReflectiveChannelFactory;
 import io.netty.channel.ServerChannel;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Limits the total connections of a group of listeners. Excess connections are closed at once.
 public final class ConnectionLimit {
-
-  private static final Logger LOG = LoggerFactory.getLogger("listener");
-
-  /// The minimum interval between log lines about rejected connections.
-  private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /// The memory of an idle TLS connection.
   private static final long CONNECTION_BYTES = 32 << 10;
@@ -28,8 +20,6 @@ public final class ConnectionLimit {
   private final String whose;
   private final int most;
   private final AtomicInteger open = new AtomicInteger();
-  private final AtomicLong lastWarningNanos =
-      new AtomicLong(System.nanoTime() - WARNING_INTERVAL_NANOS);
 
   /// @param whose the kind of callers, for the log
   /// @param files how many connections the open-file limit allows
@@ -68,25 +58,15 @@ public final class ConnectionLimit {
       var connection = (Channel) accepted;
       if (open.incrementAndGet() - spare > most) {
         open.decrementAndGet();
+        Protection.CONNECTIONS.record(
+            connection.remoteAddress(),
+            "the limit of " + most + " connections from " + whose + " is reached");
         ForcedClose.beforeRegistration(connection);
-        logWarning();
         return;
       }
       connection.closeFuture().addListener(_ -> open.decrementAndGet());
-      memory.open(connection);
+      memory.open(TcpKeepAlive.enable(connection));
       ctx.fireChannelRead(accepted);
-    }
-  }
-
-  private void logWarning() {
-    long now = System.nanoTime();
-    long last = lastWarningNanos.get();
-    if (now - last >= WARNING_INTERVAL_NANOS && lastWarningNanos.compareAndSet(last, now)) {
-      LOG.warn(
-          "rejecting new connections from {}: the limit of {} is reached; raise the"
-              + " limit of open files (ulimit -n, LimitNOFILE) or the memory limit",
-          whose,
-          most);
     }
   }
 }

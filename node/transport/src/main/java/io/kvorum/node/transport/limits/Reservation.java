@@ -1,6 +1,7 @@
 package io.kvorum.node.transport.limits;
 
 import io.kvorum.node.core.kv.model.ResponseBudget;
+import io.kvorum.node.transport.logging.Protection;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -39,6 +40,7 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
   private volatile boolean wasGranted;
   private volatile boolean isKnownToAccount;
   private long sinceNanos;
+  private boolean isWaitRecorded;
 
   /// Whether other clients have left too little room for as long as work waits.
   volatile boolean waitedForRoom;
@@ -167,6 +169,7 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
       if (!closed) {
         wait = next;
         sinceNanos = memory.now();
+        isWaitRecorded = false;
         memory.enqueue(this);
       }
     });
@@ -220,6 +223,13 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
     wait = null;
     granted.set(0);
     wasGranted = false;
+  }
+
+  void maybeRecordWait(long nowNanos) {
+    if (!isWaitRecorded && nowNanos - sinceNanos >= Protection.NOTICEABLE_WAIT.toNanos()) {
+      isWaitRecorded = true;
+      Protection.MEMORY_WAIT.record(share, "a request or response waits for memory");
+    }
   }
 
   long wanted() {

@@ -29,6 +29,7 @@ public enum Protection {
   BACKUPS,
   MEMORY_WAIT,
   WRITE_WAIT,
+  SPACE_WAIT,
   SLOW_CLIENT,
   MEMORY_FULL,
   ACCESS_REVOKED,

@@ -5,6 +5,7 @@ import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.http.HttpCall;
 import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.limits.ConnectionMemory;
+import io.kvorum.node.transport.logging.Protection;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
@@ -231,6 +232,9 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
     exchange = begun;
     if (result.isFailure()) {
       begun.received();
+      if (result.cause() instanceof TooLongFrameException) {
+        Protection.HEADER_SIZE.record(ctx.channel().remoteAddress(), "a request is rejected");
+      }
       begun.answer(rejection(result.cause()));
       return;
     }
@@ -296,7 +300,7 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
 
   /// Moves on to the next request once the socket has taken the response.
   void nextRequest(ChannelHandlerContext ctx, ChannelFuture response) {
-    deadline.answered(ctx);
+    deadline.answered();
     response.addListener(_ -> nextRequest(ctx));
   }
 

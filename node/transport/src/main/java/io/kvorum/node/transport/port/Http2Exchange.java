@@ -8,6 +8,7 @@ import io.kvorum.node.transport.http.HttpReply;
 import io.kvorum.node.transport.http.HttpRequestHandler;
 import io.kvorum.node.transport.internals.Http2Requests;
 import io.kvorum.node.transport.limits.ConnectionMemory;
+import io.kvorum.node.transport.logging.Protection;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -250,7 +251,13 @@ final class Http2Exchange implements HttpReply, Http2Requests.Exchange {
     if (millis > 0 && !ended) {
       deadline =
           Timers.forClient(
-              ctx.executor(), millis, TimeUnit.MILLISECONDS, () -> reset(Http2Error.CANCEL));
+              ctx.executor(),
+              millis,
+              TimeUnit.MILLISECONDS,
+              () -> {
+                Protection.SLOW_REQUEST.record(memory(), "its request is incomplete");
+                reset(Http2Error.CANCEL);
+              });
     }
   }
 

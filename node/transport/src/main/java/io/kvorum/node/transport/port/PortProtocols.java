@@ -6,6 +6,7 @@ import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.internals.GrpcConnection;
 import io.kvorum.node.transport.internals.PlainOrTls;
 import io.kvorum.node.transport.limits.ConnectionMemory;
+import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.tls.ServerTls;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandler;
@@ -17,7 +18,6 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -36,12 +36,8 @@ import org.jspecify.annotations.Nullable;
 /// ```
 ///
 /// On HTTP/2, streams without gRPC's content type get the same pages as HTTP/1.1. A connection must
-/// reveal its protocol within a few seconds, and the number of undecided ones is limited.
+/// reveal its protocol within a few seconds.
 final class PortProtocols {
-
-  /// The limit of connections whose protocol is still unknown. Each holds little more than a
-  /// socket.
-  private static final int MAX_UNDECIDED = 4_096;
 
   /// The buffers and keys of a TLS connection.
   private static final int TLS_BYTES = 16 << 10;
@@ -56,7 +52,7 @@ final class PortProtocols {
   private final ClientTimeouts timeouts;
   private final int maxMessageBytes;
 
-  private final AtomicInteger undecided = new AtomicInteger();
+  private final int maxStreams;
 
   /// @param pages null for a gRPC-only port
   /// @param tls null for plaintext only
@@ -71,7 +67,9 @@ final class PortProtocols {
       HandshakeSteps handshakes,
       boolean plain,
       ClientTimeouts timeouts,
-      int maxMessageBytes) {
+      int maxMessageBytes,
+      int maxStreams) {
+    this.maxStreams = maxStreams;
     this.timeouts = timeouts;
     this.maxMessageBytes = maxMessageBytes;
 
@@ -93,6 +91,7 @@ final class PortProtocols {
     HttpHandler served = pages;
     grpc.interceptFrames(
         maxMessageBytes,
+        maxStreams,
         served == null
             ? null
             : (ctx, handler, stream) -> new Http2Exchange(ctx, handler, exchanges, stream, served),
@@ -109,7 +108,6 @@ final class PortProtocols {
 
     private @Nullable SslHandler sslHandler;
     private Timers.@Nullable Timer deadline;
-    private boolean counted;
 
     /// Set on close, so that data that is still buffered is ignored.
     private boolean hungUp;
@@ -121,14 +119,16 @@ final class PortProtocols {
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
-      counted = true;
-      if (undecided.incrementAndGet() > MAX_UNDECIDED) {
-        hangUp(ctx);
-        return;
-      }
       deadline =
           Timers.forClient(
-              ctx.executor(), timeouts.decisionMillis(), TimeUnit.MILLISECONDS, () -> hangUp(ctx));
+              ctx.executor(),
+              timeouts.decisionMillis(),
+              TimeUnit.MILLISECONDS,
+              () -> {
+                Protection.SLOW_REQUEST.record(
+                    ctx.channel().remoteAddress(), "it has sent no request");
+                hangUp(ctx);
+              });
       if (secure && tls != null) {
         sslHandler = handshakes.addBefore(ctx, tls.context());
         sslHandler.setHandshakeTimeoutMillis(timeouts.decisionMillis());
@@ -144,10 +144,6 @@ final class PortProtocols {
 
     @Override
     protected void handlerRemoved0(ChannelHandlerContext ctx) {
-      if (counted) {
-        counted = false;
-        undecided.decrementAndGet();
-      }
       if (deadline != null) {
         deadline.cancel();
       }

@@ -135,11 +135,14 @@ public final class Ports {
             new HandshakeSteps(handshakeThreads),
             listener.plain(),
             timeouts,
-            limits.maxMessageBytes());
+            limits.maxMessageBytes(),
+            limits.calls().maxConcurrent());
     EventLoops.Place place = loops.place(listener.address());
     ServerChannel listening = early.take(listener);
     ChannelFactory<ServerChannel> sockets =
         listening == null ? new ReflectiveChannelFactory<>(place.channel()) : () -> listening;
+    // etcd serves such a port through Go's HTTP server, which takes any number of pings.
+    boolean takesAllPings = listener.secure() && content.pages() != null;
     NettyServerBuilder builder =
         FrameLimits.limit(
                 NettyServerBuilder.forAddress(place.address(), protocols.credentials()),
@@ -156,8 +159,9 @@ public final class Ports {
             .decompressorRegistry(NoCompression.MESSAGES.with(new Codec.Gzip(), false))
             .maxInboundMetadataSize(MAX_METADATA_BYTES)
             .flowControlWindow(FLOW_WINDOW_BYTES)
-            .permitKeepAliveTime(nanos(limits.calls().pingMinTime()), TimeUnit.NANOSECONDS)
-            .permitKeepAliveWithoutCalls(false)
+            .permitKeepAliveTime(
+                takesAllPings ? 0 : nanos(limits.calls().pingMinTime()), TimeUnit.NANOSECONDS)
+            .permitKeepAliveWithoutCalls(takesAllPings)
             .withOption(ChannelOption.SO_BACKLOG, BACKLOG);
     if (!limits.calls().pingInterval().isZero() && !limits.calls().pingTimeout().isZero()) {
       builder

@@ -1,13 +1,13 @@
 package io.kvorum.node.transport.port;
 
 import io.kvorum.node.net.background.Timers;
+import io.kvorum.node.transport.logging.Protection;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Closes a connection whose request does not arrive in time, even if bytes keep trickling in, or
-/// that stays idle for too long.
+/// Closes a connection whose request does not arrive in time, even if bytes keep trickling in.
 final class RequestDeadline extends ChannelInboundHandlerAdapter {
 
   private final ClientTimeouts timeouts;
@@ -53,16 +53,19 @@ final class RequestDeadline extends ChannelInboundHandlerAdapter {
     cancel();
   }
 
-  /// The response is sent, so the idle timeout starts.
-  void answered(ChannelHandlerContext ctx) {
+  /// The response is sent. The connection may stay idle, as in etcd.
+  void answered() {
     receiving = false;
-    closeAfter(ctx, timeouts.idleMillis());
+    cancel();
   }
 
   /// Starts the short timeout for discarding further input.
   void lingers(ChannelHandlerContext ctx) {
     receiving = true;
-    closeAfter(ctx, timeouts.lingerMillis());
+    cancel();
+    pending =
+        Timers.forClient(
+            ctx.executor(), timeouts.lingerMillis(), TimeUnit.MILLISECONDS, () -> hangUp(ctx));
   }
 
   /// The client has shut down its output. It may have left, so the remaining responses get a fixed
@@ -76,7 +79,7 @@ final class RequestDeadline extends ChannelInboundHandlerAdapter {
 
   private void closeAfter(ChannelHandlerContext ctx, long millis) {
     cancel();
-    pending = Timers.forClient(ctx.executor(), millis, TimeUnit.MILLISECONDS, () -> hangUp(ctx));
+    pending = Timers.forClient(ctx.executor(), millis, TimeUnit.MILLISECONDS, () -> expire(ctx));
   }
 
   private void cancel() {
@@ -84,6 +87,11 @@ final class RequestDeadline extends ChannelInboundHandlerAdapter {
       pending.cancel();
       pending = null;
     }
+  }
+
+  private static void expire(ChannelHandlerContext ctx) {
+    Protection.SLOW_REQUEST.record(ctx.channel().remoteAddress(), "its request is incomplete");
+    hangUp(ctx);
   }
 
   private static void hangUp(ChannelHandlerContext ctx) {

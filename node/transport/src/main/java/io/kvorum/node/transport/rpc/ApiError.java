@@ -58,6 +58,10 @@ public enum ApiError {
       Status.Code.UNAVAILABLE, "etcdserver: request timed out, possibly due to connection lost"),
   DEADLINE_EXCEEDED(Status.Code.DEADLINE_EXCEEDED, "context deadline exceeded"),
   STOPPED(Status.Code.UNAVAILABLE, "etcdserver: server stopped"),
+  /// Ends a half-closed stream whose last watcher has gone. jetcd would report a normal end to the
+  /// listener that it has closed. A stream that never had a watcher stays: jetcd repeats a rejected
+  /// watch on a new stream, and would take the end of the old one for that watch's.
+  WATCH_CANCELED(Status.Code.CANCELLED, "etcdserver: watch canceled"),
   NOT_PRIMARY_LESSOR(Status.Code.UNKNOWN, "not a primary lessor"),
   /// The code from etcd's error table, which Go clients derive from the text. etcd's servers send
   /// Unknown, which is useless to other clients.

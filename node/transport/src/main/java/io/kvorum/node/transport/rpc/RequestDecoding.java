@@ -18,6 +18,7 @@ import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.transport.limits.ConnectionMemory;
 import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.metrics.GrpcMetrics;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -249,6 +250,9 @@ public final class RequestDecoding {
       switch (request) {
         case Read.Message<Q>(Q message) -> handler.onMessage(message);
         case Read.TooLarge<Q> _ -> {
+          Protection.REQUEST_SIZE.record(
+              call.getAttributes().get(ConnectionMemory.OF_TRANSPORT),
+              "a request has too many fields");
           call.close(ApiError.REQUEST_TOO_LARGE.status(), new Metadata());
           call.ended = true;
           handler.onCancel();

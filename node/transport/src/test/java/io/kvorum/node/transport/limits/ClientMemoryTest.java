@@ -408,7 +408,7 @@ final class ClientMemoryTest {
                   .intValue())
           .close();
     }
-    assertThat(memory.usage()).isEqualTo(new ClientMemory.Usage(0, 0, 0, 0, 0));
+    assertThat(memory.usage()).isEqualTo(new ClientMemory.Usage(0, 0, 0, 0));
   }
 
   @Test

@@ -11,6 +11,8 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.logging.Protection;
+import io.kvorum.node.transport.rpc.ApiError;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import java.util.HashMap;
@@ -83,6 +85,16 @@ final class CallersTest {
   void rejectedCall_isLoggedWithUserAndAddress() {
     assertThat(logOf(() -> put("a/", Status.RESOURCE_EXHAUSTED)))
         .anySatisfy(line -> assertThat(line).contains("ann", "10.0.0.1:5", "Put"));
+  }
+
+  @Test
+  void ownLimit_countsAsAProtection_butNotOneOfEtcd() {
+    long before = Protection.LEASES.count();
+
+    put("a/", ApiError.TOO_MANY_LEASES.status());
+    put("a/", ApiError.NO_SPACE.status());
+
+    assertThat(Protection.LEASES.count()).isEqualTo(before + 1);
   }
 
   private static List<String> logOf(Runnable action) {

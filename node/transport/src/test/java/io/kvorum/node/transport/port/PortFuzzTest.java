@@ -139,7 +139,8 @@ final class PortFuzzTest extends FuzzTarget {
             new HandshakeSteps(Runnable::run),
             true,
             ClientTimeouts.USUAL,
-            MAX_MESSAGE_BYTES);
+            MAX_MESSAGE_BYTES,
+            100);
     FrameLimits.limit(NettyServerBuilder.forAddress(LocalAddress.ANY, protocols.credentials()), 100)
         .bossEventLoopGroup(loops)
         .workerEventLoopGroup(loops)

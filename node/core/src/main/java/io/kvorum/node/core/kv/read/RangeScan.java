@@ -12,6 +12,7 @@ import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.function.Function;
 
 /// The field `kvs` of a range response, which is measured first and then written in chunks.
 ///
@@ -23,7 +24,7 @@ public final class RangeScan {
 
   private final RangeQuery query;
   private final long revision;
-  private final byte tag;
+  private final Function<ReadView, Keyspace> keysIn;
 
   /// The keys that are still to be written, unless they come in key order.
   private final ArrayDeque<FirstKeys.Found> sorted = new ArrayDeque<>();
@@ -39,21 +40,40 @@ public final class RangeScan {
   }
 
   /// @param revision the one that the query reads
-  /// @param tag that of the field in its response
-  public RangeScan(RangeQuery query, long revision, byte tag) {
-    this.tag = tag;
+  public RangeScan(RangeQuery query, long revision) {
+    this(query, revision, view -> view.keysOf(revision));
+  }
+
+  RangeScan(RangeQuery query, long revision, Function<ReadView, Keyspace> keysIn) {
+    this.keysIn = keysIn;
     this.query = query;
     this.revision = revision;
     nextKey = query.key();
   }
 
-  /// Answers like [ReadView#range], but the result lists no key-values. Call it once.
-  public Outcome measure(ReadView view, PageCounts counts, ResponseBudget room) {
-    Keyspace keys = view.keysOf(revision);
+  /// Answers like [ReadView#range].
+  public Outcome read(ReadView view, ResponseBudget room) {
+    Outcome.Failure rejection = view.readable().rejection(query.revision());
+    if (rejection != null) {
+      return rejection;
+    }
+    RangeResult result = RangeRead.answer(keysIn.apply(view), query, revision, null, room);
+    return result == null
+        ? new Outcome.AnswerTooLarge()
+        : new Outcome.Ranged(view.revision(), result);
+  }
+
+  /// Like [#read], but the result lists no key-values. Call it once.
+  public Outcome measure(ReadView view, ResponseBudget room) {
+    if (!room.maybeTake(
+        (long) ResponseBudget.OVERHEAD_BYTES + query.key().length() + query.rangeEnd().length())) {
+      return new Outcome.AnswerTooLarge();
+    }
+    Keyspace keys = keysIn.apply(view);
     if (query.countOnly()
         || query.range().isEmpty()
         || view.readable().rejection(query.revision()) != null) {
-      return view.range(query, counts, room);
+      return read(view, room);
     }
     if (!query.isInKeyOrder()) {
       return measureSorted(view, room);
@@ -78,7 +98,7 @@ public final class RangeScan {
 
   private Outcome measureSorted(ReadView view, ResponseBudget room) {
     var first = new FirstKeys(query.withKeysOnly());
-    RangeResult result = first.select(view.keysOf(revision), room);
+    RangeResult result = first.select(keysIn.apply(view), room);
     if (result == null) {
       return new Outcome.AnswerTooLarge();
     }
@@ -107,12 +127,14 @@ public final class RangeScan {
   }
 
   /// Writes as many of the next key-values as fit. Returns false if the view has compacted them.
-  public boolean maybeWrite(ReadView view, int maxBytes, Sink sink) {
+  ///
+  /// @param tag that of the field in its response
+  public boolean maybeWrite(ReadView view, byte tag, int maxBytes, Sink sink) {
     if (view.readable().rejection(revision) != null) {
       return false;
     }
-    Keyspace keys = view.keysOf(revision);
-    var chunk = new Chunk(view.reader(), maxBytes, sink);
+    Keyspace keys = keysIn.apply(view);
+    var chunk = new Chunk(view.reader(), tag, maxBytes, sink);
     if (query.isInKeyOrder()) {
       writeInKeyOrder(keys, chunk);
     }
@@ -137,11 +159,13 @@ public final class RangeScan {
 
   private final class Chunk {
     private final KvStore.Reader reader;
+    private final byte tag;
     private final Sink sink;
     private int freeBytes;
     private byte[] fields = Rows.NOTHING;
 
-    Chunk(KvStore.Reader reader, int freeBytes, Sink sink) {
+    Chunk(KvStore.Reader reader, byte tag, int freeBytes, Sink sink) {
+      this.tag = tag;
       this.reader = reader;
       this.freeBytes = freeBytes;
       this.sink = sink;

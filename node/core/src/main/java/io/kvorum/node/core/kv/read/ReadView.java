@@ -38,6 +38,7 @@ import java.util.TreeSet;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /// An immutable view of the state after one applied batch. Any number of threads may read it while
@@ -181,9 +182,13 @@ public final class ReadView implements AutoCloseable, Access.Leases {
 
   /// As above, but has a function answer the ranges, in the order of their responses.
   public Outcome txn(Command.Txn txn, BiFunction<ReadView, RangeQuery, Outcome> ranges) {
+    return withReadLimit(txn, limited -> new TxnRead(limited, ranges).answer(txn));
+  }
+
+  /// Reads through a view with a transaction's read limit. Beyond it the outcome is `TooMuchWork`.
+  Outcome withReadLimit(Command.Txn txn, Function<ReadView, Outcome> read) {
     try {
-      return new TxnRead(TxnWork.of(txn).isLightweight() ? this : through(meter()), ranges)
-          .answer(txn);
+      return read.apply(TxnWork.of(txn).isLightweight() ? this : through(meter()));
     } catch (MeteredSnapshot.Exhausted _) {
       return new Outcome.TooMuchWork();
     }

@@ -19,6 +19,8 @@ import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.status.RaftStatus;
+import io.kvorum.node.transport.limits.ConnectionMemory;
+import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.logging.RejectionLog;
 import io.kvorum.node.transport.rpc.ApiError;
 import java.util.List;
@@ -70,6 +72,7 @@ final class Logins {
   }
 
   private static ApiError forLogin(ApiError error) {
+    Protection.maybeRecord(ConnectionMemory.OF_CALL.get(), "Authenticate", error.status());
     boolean passes =
         error.status().getCode() == Status.Code.UNAVAILABLE
             || error == ApiError.DEADLINE_EXCEEDED

@@ -5,6 +5,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.ConnectionMemory;
+import io.kvorum.node.transport.logging.Protection;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -62,6 +63,9 @@ final class BackupCall<T> {
     othersWait = free::hasQueuedThreads;
     Thread.ofVirtual()
         .start(() -> {
+          if (free.availablePermits() == 0) {
+            Protection.BACKUPS.record(connection, "a backup waits for others to end");
+          }
           if (awaitPlace(free)) {
             Thread.ofPlatform().name("backup").daemon().start(() -> run(free, view, writer));
           } else {
@@ -117,6 +121,7 @@ final class BackupCall<T> {
                 ++stalledSeconds,
                 othersWait.getAsBoolean(),
                 connection != null && connection.isStalled())) {
+          Protection.SLOW_CLIENT.record(connection, "it has stopped reading a backup");
           throw new ReaderGoneException("the client stopped reading");
         }
       } catch (InterruptedException _) {

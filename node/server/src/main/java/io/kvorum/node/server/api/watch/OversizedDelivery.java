@@ -2,6 +2,7 @@ package io.kvorum.node.server.api.watch;
 
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.server.api.watch.Watcher.Place;
+import io.kvorum.node.transport.logging.Protection;
 import java.util.List;
 
 /// Delivers revisions that have too many events for one page of history, such as a delete of a
@@ -50,7 +51,7 @@ final class OversizedDelivery {
     }
     if (!part.isEmpty() || (whole && at.hasSentFragments())) {
       at.setSentFragments();
-      responses.sendEvents(watcher, part, at.revision(), !whole, watchers.revision());
+      responses.sendEvents(watcher, part, at.revision(), !whole, at.revision());
     }
     return true;
   }
@@ -67,6 +68,7 @@ final class OversizedDelivery {
       return true;
     }
     if (at.memory.isTooLarge()) {
+      Protection.RESPONSE_SIZE.record(at.memory.share(), "a revision is too large for its watch");
       watchers.cancelAsCompacted(
           watcher, at.revision() + 1, CancelReason.TOO_WIDE.text(at.revision()));
     } else {
@@ -80,8 +82,7 @@ final class OversizedDelivery {
 
     List<EncodedEvent> events = at.takeCollected();
     if (!events.isEmpty()) {
-      responses.sendWhole(
-          watcher, events, at.memory.needed(), Math.max(watchers.revision(), at.revision()));
+      responses.sendWhole(watcher, events, at.memory.needed(), at.revision());
       watcher.setResumesAt(at.revision() + 1);
       watcher.stream().hold(at.memory);
       at.memory = watcher.stream().reservation();

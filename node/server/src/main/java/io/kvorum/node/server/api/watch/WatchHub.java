@@ -261,7 +261,8 @@ public final class WatchHub implements StateObserver {
     // Allow a quarter extra, because some watchers may be gone when the request is processed.
     if (queuedCreateBytes.addAndGet(bytes) + watchers.bytes() > settings.watcherBytes() / 4 * 5) {
       queuedCreateBytes.addAndGet(-bytes);
-      reject(create.stream(), CancelReason.NO_MEMORY.text());
+      WatchStream stream = create.stream();
+      post(() -> requests.rejectForMemory(stream));
       return;
     }
     post(() -> {
@@ -294,6 +295,11 @@ public final class WatchHub implements StateObserver {
       watchers.resume(stream);
       progress.resume(stream);
     });
+  }
+
+  void halfClosed(WatchStream stream) {
+    post(() -> stream.isHalfClosed = true);
+    afterAnswers(stream, () -> {});
   }
 
   void closed(WatchStream stream) {

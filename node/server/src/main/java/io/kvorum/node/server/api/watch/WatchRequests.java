@@ -4,6 +4,7 @@ import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.server.api.Login;
 import io.kvorum.node.server.api.watch.Watcher.Place;
+import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.rpc.ApiError;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -69,7 +70,7 @@ final class WatchRequests {
     if (watchers.bytes() + create.options().bytes()
         > memoryBytes
             - (stream.watcherBytes() + stream.group.contestedBytes()) / USED_PER_FREE_BYTE) {
-      reject(stream, CancelReason.NO_MEMORY.text());
+      rejectForMemory(stream);
       return;
     }
     long now = watchers.now();
@@ -83,6 +84,11 @@ final class WatchRequests {
     } else {
       watchers.queueRead(watcher);
     }
+  }
+
+  void rejectForMemory(WatchStream stream) {
+    Protection.WATCHERS.record(stream.share, "a watch is rejected");
+    reject(stream, CancelReason.NO_MEMORY.text());
   }
 
   void reject(WatchStream stream, CancelReason.Text reason) {
@@ -129,11 +135,13 @@ final class WatchRequests {
       ApiError rejection = rejection(watcher.owner(), watcher.range(), accounts);
       if (rejection != null && rejection != ApiError.PERMISSION_DENIED) {
         // A stream keeps its credentials, so only a new one can go on.
+        Protection.ACCESS_REVOKED.record(stream.share, "the login of a watch has ended");
         end(stream, CancelReason.LOGIN_ENDED);
         return;
       }
       boolean suspended = watcher.place() == Place.SUSPENDED;
       if (rejection != null && !suspended) {
+        Protection.ACCESS_REVOKED.record(stream.share, "a watch has lost its permission");
         watchers.suspend(watcher);
       } else if (rejection == null && suspended) {
         watchers.queueRead(watcher);

@@ -56,7 +56,7 @@ final class WatchResponses {
 
   /// Sends events unless the watcher's stream is full.
   ///
-  /// @param revision the hub's revision, for the header
+  /// @param revision the watcher has no other events up to this one
   boolean maybeSend(Watcher watcher, List<SharedEvent> events, long revision) {
     if (!hasRoom(watcher, events)) {
       watcher.advanceTo(events.getFirst().event().revision());
@@ -65,9 +65,9 @@ final class WatchResponses {
     for (int from = 0; from < events.size(); ) {
       int to = endOfResponse(events, from, watcher.wantsPrevious());
       long last = events.get(to - 1).event().revision();
-      // Some clients resume after the header's revision, which in etcd is that of the live event.
-      boolean moreIsLive = to < events.size() && watcher.isSynced();
-      sendEvents(watcher, events.subList(from, to), last, false, moreIsLive ? last : revision);
+      // Some clients resume after the header's revision, so no event up to it may follow.
+      sendEvents(
+          watcher, events.subList(from, to), last, false, to < events.size() ? last : revision);
       watcher.advanceTo(last + 1);
       from = to;
     }
@@ -127,10 +127,7 @@ final class WatchResponses {
       Watcher watcher, List<SharedEvent> events, long last, boolean unfinished, long revision) {
     WatchStream stream = watcher.stream();
     boolean previous = watcher.wantsPrevious();
-    // A response without events tells the client that it has everything up to the header's
-    // revision. The empty last fragment of an oversized revision must not claim more than that
-    // revision.
-    long atRevision = events.isEmpty() ? last : Math.max(revision, last);
+    long atRevision = Math.max(revision, last);
     var encoded = new ArrayList<EncodedEvent>(events.size());
     long bytes = 0;
     for (SharedEvent event : events) {

@@ -178,10 +178,11 @@ public final class WatchService implements BindableService {
       onCancelled();
     }
 
-    /// After a half-close the watches continue until the client disconnects, as in etcd. JSON
-    /// clients depend on this, because they must end their request body.
+    /// After a half-close the watches continue, as in etcd. The stream ends with the last of them.
     @Override
-    public void onCompleted() {}
+    public void onCompleted() {
+      hub.halfClosed(stream);
+    }
 
     /// The server ends the stream.
     @Override

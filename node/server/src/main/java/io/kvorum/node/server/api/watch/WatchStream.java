@@ -6,6 +6,7 @@ import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.ConnectionMemory;
 import io.kvorum.node.transport.limits.Reservation;
 import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.rpc.ApiError;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -29,7 +30,7 @@ final class WatchStream {
   private final EventExecutor eventLoop;
   private final Client client;
   private final ConnectionMemory connection;
-  private final Share share;
+  final Share share;
   final WatchGroup group;
   private final AtomicLong pendingBytes = new AtomicLong();
 
@@ -54,6 +55,11 @@ final class WatchStream {
 
   /// Whether that round precedes the end of the stream.
   boolean isEnding;
+
+  /// Whether the client has sent its last request.
+  boolean isHalfClosed;
+
+  private boolean hadWatcher;
 
   /// The watch whose next fragment must be the next response. The Go client drops any other, or
   /// else the fragments that it has.
@@ -147,6 +153,7 @@ final class WatchStream {
 
   void add(Watcher watcher) {
     watchers.put(watcher.id(), watcher);
+    hadWatcher = true;
     watcherBytes += watcher.bytes();
   }
 
@@ -305,6 +312,9 @@ final class WatchStream {
     if (memory.needed() > 0) {
       hold(memory);
       memory = reservation();
+    }
+    if (isHalfClosed && hadWatcher && watchers.isEmpty() && !closed) {
+      receipt = () -> client.end(ApiError.WATCH_CANCELED.status());
     }
     // Holding back the receipt stops the requests, and so bounds the deferred answers.
     boolean answered = deferred.isEmpty();

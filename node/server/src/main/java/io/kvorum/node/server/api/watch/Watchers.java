@@ -201,7 +201,7 @@ final class Watchers {
 
   /// Sends a watcher its share of a page that ends before a revision, unless its stream is full.
   void sendShare(Watcher watcher, List<SharedEvent> share, long nextRevision) {
-    if (!share.isEmpty() && !responses.maybeSend(watcher, share, revision)) {
+    if (!share.isEmpty() && !responses.maybeSend(watcher, share, nextRevision - 1)) {
       stall(watcher);
       return;
     }

@@ -15,6 +15,7 @@ import io.grpc.Status;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.proto.etcd.RangeRequest;
+import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.server.api.EncodedRange;
 import io.kvorum.node.server.api.EncodedResponse;
 import io.kvorum.node.transport.http.HttpAnswer;
@@ -299,7 +300,10 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     if (!closed) {
       halfClosed = true;
       frames.dropChunk();
-      inContext(handler::onHalfClose);
+      // A JSON client must end its body, which says nothing about its watches.
+      if (!(prototype instanceof WatchRequest)) {
+        inContext(handler::onHalfClose);
+      }
     }
   }
 

@@ -13,6 +13,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.net.limits.RequestLimit;
+import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.ParsedSize;
 import java.io.IOException;
@@ -156,6 +157,7 @@ final class MessageReader {
       case MESSAGE -> {
         objectBytes += ParsedSize.MESSAGE_BYTES;
         if (objectBytes > RequestLimit.OF_PROCESS.aloneBytes()) {
+          Protection.REQUEST_SIZE.record(null, "a request has too many fields");
           throw new MalformedBodyException(ApiError.REQUEST_TOO_LARGE.text());
         }
         Message.Builder inner = builder.newBuilderForField(field);

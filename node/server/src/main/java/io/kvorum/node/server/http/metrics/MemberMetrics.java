@@ -122,11 +122,6 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         .help("Requests and streams that wait for memory.")
         .callback(callback -> callback.call(memory.usage().waiting()))
         .register(registry);
-    CounterWithCallback.builder()
-        .name("kvorum_client_memory_closed_connections_total")
-        .help("Connections that were closed to free their memory.")
-        .callback(callback -> callback.call((double) memory.usage().closed()))
-        .register(registry);
   }
 
   /// The metrics that the gRPC server updates.
@@ -314,7 +309,6 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         "etcd_server_proposals_committed_total", "Proposals committed.", Summary::committedIndex);
     statusGauge("etcd_server_proposals_applied_total", "Proposals applied.", Summary::appliedIndex);
     total("etcd_server_proposals_failed_total", "Proposals that failed.", c -> c.proposalsFailed);
-    total("kvorum_writes_delayed_total", "Writes that waited for space.", c -> c.writesDelayed);
     CounterWithCallback.builder()
         .name("kvorum_apply_cpu_seconds_total")
         .help("CPU time spent applying entries.")

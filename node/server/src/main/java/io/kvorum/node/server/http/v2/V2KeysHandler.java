@@ -19,6 +19,7 @@ import io.kvorum.node.transport.http.HttpCall;
 import io.kvorum.node.transport.http.HttpReply;
 import io.kvorum.node.transport.limits.Reservation;
 import io.kvorum.node.transport.limits.Upload;
+import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.port.LoopRounds;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.netty.buffer.Unpooled;
@@ -409,6 +410,7 @@ final class V2KeysHandler extends BufferedBody {
   }
 
   private void internal(ApiError error) {
+    Protection.maybeRecord(reply.memory(), "API v2", error.status());
     reject(V2Error.internal(error.text()));
   }
 

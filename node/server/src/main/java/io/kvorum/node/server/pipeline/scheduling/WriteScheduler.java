@@ -3,6 +3,7 @@ package io.kvorum.node.server.pipeline.scheduling;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.transport.limits.FairQueue;
 import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.logging.Protection;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -91,6 +92,7 @@ public final class WriteScheduler<T> {
     private final Share share;
     private final Key key;
     private boolean isInFlight;
+    private long queuedTick;
     private long startTick;
     private long borrowedBytes;
     private long workBytes;
@@ -227,11 +229,15 @@ public final class WriteScheduler<T> {
   private void enqueue(Flow<T> flow, Ticket<T> ticket) {
     flow.queue.add(ticket.share, ticket);
     flow.waiting.add(ticket);
+    ticket.queuedTick = tick;
     flow.waitingBytes += ticket.cost.memoryBytes();
     waitingBytes += ticket.cost.memoryBytes();
   }
 
   private T dequeued(Flow<T> flow, Ticket<T> ticket) {
+    if ((tick - ticket.queuedTick) * TICK_MILLIS > Protection.NOTICEABLE_WAIT.toMillis()) {
+      Protection.WRITE_WAIT.record(ticket.share, "a write has waited for its turn");
+    }
     flow.waiting.remove(ticket);
     flow.waitingBytes -= ticket.cost.memoryBytes();
     waitingBytes -= ticket.cost.memoryBytes();

@@ -96,8 +96,14 @@ final class ResponseSizeTest {
       if (takesFragments(id) || revisions.getFirst() < revisions.getLast()) {
         assertThat(response.getSerializedSize()).isLessThan(GRPC_LIMIT_BYTES);
       }
-      assertThat(revisions.getFirst()).as("a revision comes whole").isGreaterThan(complete);
-      complete = response.getFragment() ? complete : revisions.getLast();
+      assertThat(revisions.getFirst())
+          .as("a revision comes whole, and after the last header")
+          .isGreaterThan(complete);
+      // Some clients resume after the header's revision.
+      complete =
+          response.getFragment()
+              ? complete
+              : Math.max(revisions.getLast(), response.getHeader().getRevision());
       all.addAll(revisions);
     }
     return all;
