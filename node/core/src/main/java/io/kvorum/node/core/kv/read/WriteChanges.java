@@ -93,7 +93,7 @@ final class WriteChanges {
         @Override
         public boolean next() {
           do {
-            if (key.equals(oldKey)) {
+            if (Objects.equals(key, oldKey)) {
               oldKey = old.next() ? old.key() : null;
             }
             if (putKey != null
@@ -106,7 +106,7 @@ final class WriteChanges {
               return false;
             }
             put = puts.getOrDefault(key, NEVER);
-          } while (deletedBy(key) < seen || (put >= seen && !key.equals(oldKey)));
+          } while (deletedBy(key) < seen || (put >= seen && !Objects.equals(key, oldKey)));
           return true;
         }
 
