@@ -156,6 +156,7 @@ nav:
           - develop/localkube.md
           - develop/fuzzing.md
           - develop/faults.md
+          - develop/ordinary-day.md
           - develop/benchmarks.md
           - develop/workloads.md
           - develop/etcd-weaknesses.md

@@ -28,7 +28,7 @@ public final class Application implements Closeable {
     BUSY,
     /// Only watches a key, so its connection is silent and its token expires.
     IDLE,
-    /// Only holds a lock.
+    /// Only holds a lock. It takes no second one, because many logins at once would be a fault.
     HOLDING
   }
 
@@ -49,6 +49,7 @@ public final class Application implements Closeable {
   private @Nullable Connection connection;
   private boolean locked;
   private boolean watching;
+  private boolean gaveUp;
 
   /// Where a new watch begins, or 0 before the first.
   private long nextRevision;
@@ -74,6 +75,9 @@ public final class Application implements Closeable {
   /// Does one round of work. Returns whether every call succeeded.
   public synchronized boolean work() {
     readNotices();
+    if (gaveUp) {
+      return true;
+    }
     try {
       Connection client = connected();
       if (habit() != Habit.IDLE) {
@@ -120,6 +124,7 @@ public final class Application implements Closeable {
 
   private void loseSession(String reason) {
     report(Harm.Kind.LOST_SESSION, reason);
+    gaveUp = habit() == Habit.HOLDING;
     close();
   }
 

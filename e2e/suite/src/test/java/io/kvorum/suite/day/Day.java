@@ -92,7 +92,7 @@ final class Day {
     log("applications start");
     site.restoreLeader();
     List<String> holders = IntStream.range(0, form.holders()).mapToObj(i -> "holder" + i).toList();
-    holders.forEach(site::addUser);
+    site.addUsers("holder", holders);
     libraries.forEach(library -> site.addUser(library.name()));
     for (String holder : holders) {
       applications.start(application(libraries.getFirst(), holder, Site.FOLLOWER, Habit.HOLDING));

@@ -90,10 +90,17 @@ final class Site {
   }
 
   void addUser(String user) {
-    etcdctl("user", "add", user + ":" + password(user));
-    etcdctl("role", "add", user);
-    etcdctl("role", "grant-permission", "--prefix", user, "readwrite", "/" + user + "/");
-    etcdctl("user", "grant-role", user, user);
+    addUsers(user, List.of(user));
+  }
+
+  /// Each user's name must begin with the role's.
+  void addUsers(String role, List<String> users) {
+    etcdctl("role", "add", role);
+    etcdctl("role", "grant-permission", "--prefix", role, "readwrite", "/" + role);
+    for (String user : users) {
+      etcdctl("user", "add", user + ":" + password(user));
+      etcdctl("user", "grant-role", user, role);
+    }
   }
 
   Access access(String user, int preferredMember) {

@@ -122,7 +122,7 @@ final class DegradedMemberIT {
       MemberProcess slow = led ? cluster.start().leader() : cluster.start().follower();
       try (LoadBalancer balancer = preferring(cluster, slow);
           var client = new SteadyGoClient(balancer.endpoint(), "--ttl=10");
-          Program _ = delaySyncs(slow, "150ms")) {
+          Program _ = slow.delaySyncs("150ms")) {
         slow.program().awaitLine(IS_UNREADY, BOUND);
         Pacing.pause(Duration.ofSeconds(15));
         assertThat(slow.program().errors()).doesNotContain(DRAINS_CLIENTS);
@@ -181,10 +181,10 @@ final class DegradedMemberIT {
     try (var cluster = new FaultyCluster(directory, 3)) {
       MemberProcess degraded = cluster.start().follower();
       try (var client = new SteadyGoClient(degraded.endpoint(), "--ttl=5")) {
-        try (Program _ = delaySyncs(degraded, "300ms")) {
+        try (Program _ = degraded.delaySyncs("300ms")) {
           degraded.program().awaitLine(IS_UNREADY, BOUND);
         }
-        try (Program _ = delaySyncs(degraded, "300s")) {
+        try (Program _ = degraded.delaySyncs("300s")) {
           Pacing.pause(Duration.ofSeconds(25));
         }
         awaitWrites(cluster, degraded);
@@ -218,7 +218,7 @@ final class DegradedMemberIT {
               Program.command("etcdctl", LONG_TIMEOUT, only, root, "lease", "keep-alive", lease)
                   .start()) {
         renewer.awaitLine("keepalived", BOUND);
-        try (Program _ = delaySyncs(degraded, "300s")) {
+        try (Program _ = degraded.delaySyncs("300s")) {
           degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
           awaitRenewalsBeyondTheTtl(renewer);
 
@@ -348,7 +348,7 @@ final class DegradedMemberIT {
                       lease)
                   .start();
           var _ = new SteadyGoClient(sound, root);
-          Program _ = delaySyncs(degraded, "300s")) {
+          Program _ = degraded.delaySyncs("300s")) {
         degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
         assertThat(etcdctl(leader, root, "user", "revoke-role", "former", "root"))
             .contains("revoked");
@@ -388,7 +388,7 @@ final class DegradedMemberIT {
       var _ = etcdctl(only, "auth", "enable");
       try (var client = new StoreClient(degraded.endpoint());
           var _ = new SteadyGoClient(leader.endpoint(), root);
-          Program _ = delaySyncs(degraded, "300s")) {
+          Program _ = degraded.delaySyncs("300s")) {
         degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
         assertThat(etcdctl(sound, root, "user", "revoke-role", "former", "root"))
             .contains("revoked");
@@ -437,7 +437,7 @@ final class DegradedMemberIT {
         renewers.add(renewer);
       }
       try (var _ = new SteadyGoClient(sound, root);
-          Program _ = delaySyncs(degraded, "300s")) {
+          Program _ = degraded.delaySyncs("300s")) {
         if (disables) {
           degraded.program().awaitLine("is degraded", BOUND);
           assertThat(etcdctl("--endpoints=" + sound, root, "auth", "disable")).contains("Disabled");
@@ -465,7 +465,7 @@ final class DegradedMemberIT {
       var _ = etcdctl(leader, "user", "grant-role", "app", "app");
       var _ = etcdctl(leader, "auth", "enable");
       try (var _ = new SteadyGoClient(sound, root);
-          Program _ = delaySyncs(degraded, "1500ms")) {
+          Program _ = degraded.delaySyncs("1500ms")) {
         degraded.program().awaitLine(IS_UNREADY, BOUND);
         for (String key : List.of("a", "b", "c")) {
           var _ = etcdctl(leader, root, "put", key, "visible");
@@ -509,7 +509,7 @@ final class DegradedMemberIT {
           awaitWrites(cluster, degraded);
           assertThat(Program.command("etcdctl", only, "compact", "9").run(BOUND).exitCode())
               .isZero();
-          try (Program _ = delaySyncs(degraded, "300s")) {
+          try (Program _ = degraded.delaySyncs("300s")) {
             degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
             // The fault outlasts two rounds of sending away.
             Pacing.pause(Duration.ofSeconds(4));
@@ -579,7 +579,7 @@ final class DegradedMemberIT {
       ByteString first = locks.lock(LOCK).getKey();
       var waiting = LockGrpc.newFutureStub(waiter.channel()).lock(request);
       Await.until("it waits for the lock", BOUND, () -> revision(cluster, degraded) == 3);
-      try (Program _ = delaySyncs(degraded, "300s");
+      try (Program _ = degraded.delaySyncs("300s");
           var _ = new SteadyGoClient(cluster.leader().endpoint())) {
         degraded.program().awaitLine("is degraded", BOUND);
         var _ = locks.unlock(UnlockRequest.newBuilder().setKey(first).build());
@@ -629,7 +629,7 @@ final class DegradedMemberIT {
           Program.command("etcdctl", "--endpoints=" + degraded.endpoint(), "lock", "lock")
               .start()) {
         Await.until("it waits for the lock", BOUND, () -> revision(cluster, degraded) == 3);
-        try (Program _ = delaySyncs(degraded, "300s")) {
+        try (Program _ = degraded.delaySyncs("300s")) {
           try (var _ = new SteadyGoClient(sound.endpoint())) {
             degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
           }
@@ -669,7 +669,7 @@ final class DegradedMemberIT {
       MemberProcess degraded = cluster.start().follower();
       var all = IntStream.range(0, 3).mapToObj(i -> cluster.member(i).endpoint()).toList();
       try (var client = new SteadyGoClient(String.join(",", all), "--ttl=10")) {
-        try (Program _ = delaySyncs(degraded, "300s")) {
+        try (Program _ = degraded.delaySyncs("300s")) {
           degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
           // The member is stuck for longer than the TTL.
           Pacing.pause(Duration.ofSeconds(80));
@@ -686,17 +686,6 @@ final class DegradedMemberIT {
         IntStream.range(0, cluster.size())
             .mapToObj(i -> cluster.member(cluster.indexOf(first) + i))
             .toList());
-  }
-
-  private static Program delaySyncs(MemberProcess member, String delay) {
-    return Program.command(
-            "strace",
-            "-fqq",
-            "-o/dev/null",
-            "--trace=fdatasync",
-            "--inject=fdatasync:delay_enter=" + delay,
-            "-p" + member.program().pid())
-        .start();
   }
 
   private static void awaitWrites(FaultyCluster cluster, MemberProcess member) {

@@ -224,9 +224,11 @@ public final class MemberProcess implements AutoCloseable {
     return program;
   }
 
-  /// Delays each sync of its log, such as by `300ms`, until the result is closed.
+  /// Delays each sync of its log, such as by `300ms`, until the result is closed. Every system call
+  /// waits for strace, which therefore gets a session with its own share of the CPU.
   public Program delaySyncs(String delay) {
-    return Program.command("strace", "-fqq", "-o/dev/null", "--trace=fdatasync", "--inject=fdatasync:delay_enter=" + delay, "-p" + program().pid()).start();
+    Program.needs("strace");
+    return Program.command("setsid", "strace", "-fqq", "-o/dev/null", "--trace=fdatasync", "--inject=fdatasync:delay_enter=" + delay, "-p" + program().pid()).start();
   }
 
   /// Waits until it says that it serves, which takes a leader, and until its client port is open: a
