@@ -443,7 +443,8 @@ public final class Program implements AutoCloseable {
 
     private void drain(InputStream stream, OutputStream copy) {
       var buffer = new byte[8_192];
-      try (stream; copy) {
+      try (stream;
+          copy) {
         for (int n = stream.read(buffer); n >= 0; n = stream.read(buffer)) {
           synchronized (captured) {
             if (captured.size() > CAPTURED_BYTES_MAX) {

@@ -1,6 +1,5 @@
 package io.kvorum.suite.day;
 
-
 /// All that an application needs to reach a store. Its user may read and write `/USER/`.
 ///
 /// @param endpoint `HOST:PORT`

@@ -32,7 +32,7 @@ public final class Application implements Closeable {
     HOLDING
   }
 
-  /// @param name unique among its user's applications
+  /// What an application does. Its name is unique among those of its user.
   public record Plan(String name, Habit habit, Duration callTimeout, Duration sessionTtl) {}
 
   private final ClientLibrary library;
@@ -184,7 +184,8 @@ public final class Application implements Closeable {
     synchronized (this) {
       due = new TreeSet<>(expected);
     }
-    Await.until("the events have come or are missed", Applications.BOUND, () -> settle(due, deadline));
+    Await.until(
+        "the events have come or are missed", Applications.BOUND, () -> settle(due, deadline));
   }
 
   private synchronized boolean settle(Set<Long> due, Instant deadline) {

@@ -80,7 +80,10 @@ public final class Applications implements Closeable {
   }
 
   private void forAll(Consumer<Application> action) {
-    loops.keySet().stream().map(each -> threads.submit(() -> action.accept(each))).toList().forEach(Futures::getUnchecked);
+    loops.keySet().stream()
+        .map(each -> threads.submit(() -> action.accept(each)))
+        .toList()
+        .forEach(Futures::getUnchecked);
   }
 
   @Override

@@ -41,7 +41,7 @@ public interface ClientLibrary {
 
   String name();
 
-  /// @param timeout of each call
+  /// Opens a client. The timeout applies to each call.
   Connection connect(Access access, Duration timeout, Consumer<Notice> notices) throws IOException;
 
   /// Starts every library. The closer ends them.

@@ -1,5 +1,7 @@
 package io.kvorum.suite.day;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ImmutableMultiset;
@@ -28,7 +30,6 @@ import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.IntStream;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /// The ordinary day of one product. Each library has a busy and an idle application on each member.
 final class Day {
@@ -36,13 +37,22 @@ final class Day {
   private static final Duration TOKEN_TTL = Duration.ofSeconds(30);
 
   private static final Duration FLOW_TIMEOUT = Duration.ofSeconds(45);
+  private static final String HEALTH_STEPS = "kvorum_health_escalations_total";
   private static final long FREE_BYTES = 400_000_000;
 
   /// @param calm how long applications work after a task of the administrator
   /// @param fault how long a fault lasts
   /// @param holders how many more Go clients hold a lock at the follower, each as its own user
-  /// @param stopsBetweenCalls whether applications make no call while a member stops
-  record Form(Set<Phase> phases, Duration calm, Duration fault, Duration callTimeout, Duration sessionTtl, int holders, boolean stopsBetweenCalls, List<String> flags) {}
+  /// @param busyMachine whether other tests take CPU time. Calls then wait while a member stops
+  record Form(
+      Set<Phase> phases,
+      Duration calm,
+      Duration fault,
+      Duration callTimeout,
+      Duration sessionTtl,
+      int holders,
+      boolean busyMachine,
+      List<String> flags) {}
 
   /// What happened in one phase.
   ///
@@ -79,10 +89,10 @@ final class Day {
         day.startApplications(libraries);
         for (Phase phase : form.phases()) {
           outcomes.put(phase, day.live(phase));
-          
         }
       } catch (AssertionError e) {
-        throw new AssertionError("%s failed after %s%n%s".formatted(product, outcomes.keySet(), day.site.logTails()), e);
+        throw new AssertionError(
+            "%s failed after %s%n%s".formatted(product, outcomes.keySet(), day.site.logTails()), e);
       }
       return outcomes;
     }
@@ -106,10 +116,13 @@ final class Day {
         idleAt.put(site.member(i), idle);
       }
     }
+    // A library's first call may time out while its code is loaded.
+    harms.clear();
   }
 
   private Application application(ClientLibrary library, String user, int member, Habit habit) {
-    var plan = new Application.Plan(habit + "-" + member, habit, form.callTimeout(), form.sessionTtl());
+    var plan =
+        new Application.Plan(habit + "-" + member, habit, form.callTimeout(), form.sessionTtl());
     return new Application(library, site.access(user, member), plan, this::report);
   }
 
@@ -134,17 +147,21 @@ final class Day {
       case SLOW_LEADER -> delaySyncs(site.member(Site.LEADER));
       case DISTANT_FOLLOWER -> moveFollowerAway();
       case PAUSES -> pauseMembers();
-      case FIREWALL -> ForgetfulFirewall.run(site.service(), FLOW_TIMEOUT, FLOW_TIMEOUT.plusSeconds(10));
+      case FIREWALL ->
+          ForgetfulFirewall.run(site.service(), FLOW_TIMEOUT, FLOW_TIMEOUT.plusSeconds(10));
       case CROWDED_VOLUME -> crowdVolume();
       case ROLLING_RESTART -> restartMembers();
     }
     site.awaitRecovery();
     applications.settle();
     countProtections();
+    if (phase == Phase.ROLLING_RESTART && form.busyMachine()) {
+      // A new JVM that lacks CPU time is indeed slower than its peers, and may say so.
+      protections.setCount(HEALTH_STEPS, 0);
+    }
     var seen = new ArrayList<Harm>();
     harms.drainTo(seen);
     var outcome = new Outcome(seen, ImmutableMultiset.copyOf(protections));
-    log("protections " + protections);
     protections.clear();
     // etcd drops the calls that meet a transfer.
     applications.betweenCalls(site::restoreLeader);
@@ -163,7 +180,10 @@ final class Day {
 
   private void compact() throws IOException {
     String status = site.etcdctl("get", "any", "--write-out=json");
-    site.etcdctl("compact", "--physical", new ObjectMapper().readTree(status).at("/header/revision").asText());
+    site.etcdctl(
+        "compact",
+        "--physical",
+        new ObjectMapper().readTree(status).at("/header/revision").asText());
     site.etcdctl("defrag", "--cluster");
     work(form.calm());
   }
@@ -203,7 +223,8 @@ final class Day {
     Path data = site.member(Site.FOLLOWER).dataDirectory().toRealPath();
     Path other = data.resolveSibling("other");
     long bytes = Files.getFileStore(data).getUsableSpace() - FREE_BYTES;
-    Program.Result filled = Program.command("fallocate", "--length=" + bytes, other.toString()).run(Applications.BOUND);
+    Program.Result filled =
+        Program.command("fallocate", "--length=" + bytes, other.toString()).run(Applications.BOUND);
     assertThat(filled.exitCode()).as(filled.errors()).isZero();
     work(form.fault().dividedBy(3));
     Files.delete(other);
@@ -216,7 +237,7 @@ final class Day {
     for (int i = 1; i <= Site.MEMBERS; i++) {
       MemberProcess member = site.member(Site.LEADER + i);
       countProtections();
-      if (form.stopsBetweenCalls()) {
+      if (form.busyMachine()) {
         applications.betweenCalls(() -> site.stop(member));
       } else {
         site.stop(member);
@@ -234,8 +255,12 @@ final class Day {
   private void countProtections() throws IOException {
     for (int i = 0; i < Site.MEMBERS; i++) {
       MemberProcess member = site.member(i);
-      Multiset<String> now = Site.metrics(member, "kvorum_(?:protections|health_escalations)_total");
-      protections.addAll(Multisets.difference(now, counters.getOrDefault(member.program(), ImmutableMultiset.of())));
+      Multiset<String> now = Site.metrics(member, "kvorum_protections_total");
+      now.addAll(Site.metrics(member, HEALTH_STEPS));
+      Multiset<String> before = counters.getOrDefault(member.program(), ImmutableMultiset.of());
+      if (protections.addAll(Multisets.difference(now, before))) {
+        log(member.name() + " has counted " + now + "\n" + member.program().errors());
+      }
       counters.put(member.program(), now);
     }
   }

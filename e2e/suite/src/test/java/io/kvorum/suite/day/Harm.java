@@ -1,6 +1,5 @@
 package io.kvorum.suite.day;
 
-
 /// One bad thing that an application saw.
 public record Harm(String library, Kind kind, String detail) {
 

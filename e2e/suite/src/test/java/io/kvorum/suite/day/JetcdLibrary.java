@@ -1,5 +1,7 @@
 package io.kvorum.suite.day;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.etcd.jetcd.ByteSequence;
@@ -18,7 +20,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 /// jetcd, in the test's JVM.
 final class JetcdLibrary implements ClientLibrary {
@@ -29,12 +30,18 @@ final class JetcdLibrary implements ClientLibrary {
   }
 
   @Override
-  public Connection connect(Access access, Duration timeout, Consumer<Notice> notices) throws IOException {
+  public Connection connect(Access access, Duration timeout, Consumer<Notice> notices)
+      throws IOException {
     Access.Tls tls = access.tls();
-    Client client = Client.builder()
+    Client client =
+        Client.builder()
             .endpoints("https://" + access.endpoint())
             .authority(access.endpoint())
-            .sslContext(GrpcSslContexts.forClient().trustManager(new File(tls.ca())).keyManager(new File(tls.certificate()), new File(tls.key())).build())
+            .sslContext(
+                GrpcSslContexts.forClient()
+                    .trustManager(new File(tls.ca()))
+                    .keyManager(new File(tls.certificate()), new File(tls.key()))
+                    .build())
             .user(bytes(access.user()))
             .password(bytes(access.password()))
             .build();
@@ -45,11 +52,14 @@ final class JetcdLibrary implements ClientLibrary {
     return ByteSequence.from(text, UTF_8);
   }
 
-  private record Jetcd(Client client, Duration timeout, Consumer<Notice> notices) implements Connection {
+  private record Jetcd(Client client, Duration timeout, Consumer<Notice> notices)
+      implements Connection {
 
     @Override
     public long put(String key, String value) throws IOException {
-      return await("put", client.getKVClient().put(bytes(key), bytes(value))).getHeader().getRevision();
+      return await("put", client.getKVClient().put(bytes(key), bytes(value)))
+          .getHeader()
+          .getRevision();
     }
 
     @Override
@@ -62,8 +72,15 @@ final class JetcdLibrary implements ClientLibrary {
     @Override
     public void lock(String name, Duration ttl) throws IOException {
       long lease = await("grant", client.getLeaseClient().grant(ttl.toSeconds())).getID();
-      var _ = client.getLeaseClient().keepAlive(lease, Observers.<LeaseKeepAliveResponse>builder()
-          .onCompleted(() -> notices.accept(new Notice.SessionLost("renewals have ended"))).build());
+      var _ =
+          client
+              .getLeaseClient()
+              .keepAlive(
+                  lease,
+                  Observers.<LeaseKeepAliveResponse>builder()
+                      .onCompleted(
+                          () -> notices.accept(new Notice.SessionLost("renewals have ended")))
+                      .build());
       var _ = await("lock", client.getLockClient().lock(bytes(name), lease));
     }
 
@@ -73,10 +90,20 @@ final class JetcdLibrary implements ClientLibrary {
     @Override
     public void watch(String key, long revision) {
       var lastError = new AtomicReference<>("no error");
-      var _ = client.getWatchClient().watch(bytes(key), WatchOption.builder().withRevision(revision).build(),
-          response -> response.getEvents().forEach(event -> notices.accept(new Notice.Event(event.getKeyValue().getModRevision()))),
-          error -> lastError.set(error.toString()),
-          () -> notices.accept(new Notice.WatchEnded("after " + lastError.get())));
+      var _ =
+          client
+              .getWatchClient()
+              .watch(
+                  bytes(key),
+                  WatchOption.builder().withRevision(revision).build(),
+                  response ->
+                      response
+                          .getEvents()
+                          .forEach(event ->
+                              notices.accept(
+                                  new Notice.Event(event.getKeyValue().getModRevision()))),
+                  error -> lastError.set(error.toString()),
+                  () -> notices.accept(new Notice.WatchEnded("after " + lastError.get())));
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.kvorum.suite.day;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.kvorum.testkit.Program;
@@ -18,12 +20,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 /// A library of another language, in a process that holds many clients.
 ///
-/// Each line has words with tabs between them, and begins with a client's number. An input line goes
-/// on with a method's name and its arguments. An output line goes on with a kind and a text:
+/// Each line has words with tabs between them, and begins with a client's number. An input line
+/// goes on with a method's name and its arguments. An output line goes on with a kind and a text:
 /// `ok` or `error` answers a call, and `event`, `ended` or `lost` is a notice.
 final class LibraryProcess implements ClientLibrary, Closeable {
   /// Ends a call that ignores its timeout.
@@ -37,7 +38,8 @@ final class LibraryProcess implements ClientLibrary, Closeable {
   LibraryProcess(String name, String... command) throws IOException {
     this.name = name;
     Pipe output = Pipe.open();
-    program = Program.command(command).copyingOutputTo(Channels.newOutputStream(output.sink())).start();
+    program =
+        Program.command(command).copyingOutputTo(Channels.newOutputStream(output.sink())).start();
     Thread.startVirtualThread(() -> read(output.source()));
   }
 
@@ -61,12 +63,21 @@ final class LibraryProcess implements ClientLibrary, Closeable {
   }
 
   @Override
-  public Connection connect(Access access, Duration timeout, Consumer<Notice> notices) throws IOException {
+  public Connection connect(Access access, Duration timeout, Consumer<Notice> notices)
+      throws IOException {
     var client = new Remote(notices);
     clients.put(client.id, client);
     Access.Tls tls = access.tls();
     try {
-      client.call("connect", access.endpoint(), tls.ca(), tls.certificate(), tls.key(), access.user(), access.password(), Long.toString(timeout.toSeconds()));
+      client.call(
+          "connect",
+          access.endpoint(),
+          tls.ca(),
+          tls.certificate(),
+          tls.key(),
+          access.user(),
+          access.password(),
+          Long.toString(timeout.toSeconds()));
       return client;
     } catch (IOException e) {
       client.close();
@@ -127,7 +138,8 @@ final class LibraryProcess implements ClientLibrary, Closeable {
       } catch (ExecutionException e) {
         throw new IOException(words[0] + ": " + Throwables.getRootCause(e).getMessage(), e);
       } catch (TimeoutException e) {
-        throw new AssertionError(name + " does not answer " + words[0] + "\n" + program.errors(), e);
+        throw new AssertionError(
+            name + " does not answer " + words[0] + "\n" + program.errors(), e);
       }
     }
 

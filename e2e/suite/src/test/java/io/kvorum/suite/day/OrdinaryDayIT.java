@@ -1,5 +1,7 @@
 package io.kvorum.suite.day;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kvorum.suite.members.Product;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,7 +13,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /// Applications see no more harm on Kvorum than on etcd, and without a fault no protection acts.
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
@@ -19,25 +20,33 @@ import static org.assertj.core.api.Assertions.assertThat;
 final class OrdinaryDayIT {
 
   /// A busy machine must not be a fault, so calls, sessions and leaders have more time.
-  private static final Day.Form SHORT = new Day.Form(
-      EnumSet.of(Phase.QUIET, Phase.BACKUP, Phase.COMPACTION, Phase.SLOW_FOLLOWER, Phase.CROWDED_VOLUME, Phase.ROLLING_RESTART),
-      /* calm= */ Duration.ofSeconds(1),
-      /* fault= */ Duration.ofSeconds(30),
-      /* callTimeout= */ Duration.ofSeconds(60),
-      /* sessionTtl= */ Duration.ofSeconds(30),
-      /* holders= */ 0,
-      /* stopsBetweenCalls= */ true,
-      List.of("--bcrypt-cost=4", "--election-timeout=2500"));
+  private static final Day.Form SHORT =
+      new Day.Form(
+          EnumSet.of(
+              Phase.QUIET,
+              Phase.BACKUP,
+              Phase.COMPACTION,
+              Phase.SLOW_FOLLOWER,
+              Phase.CROWDED_VOLUME,
+              Phase.ROLLING_RESTART),
+          /* calm= */ Duration.ofSeconds(1),
+          /* fault= */ Duration.ofSeconds(30),
+          /* callTimeout= */ Duration.ofSeconds(60),
+          /* sessionTtl= */ Duration.ofSeconds(30),
+          /* holders= */ 0,
+          /* busyMachine= */ true,
+          List.of("--bcrypt-cost=4", "--election-timeout=2500"));
 
-  private static final Day.Form WHOLE = new Day.Form(
-      EnumSet.allOf(Phase.class),
-      /* calm= */ Duration.ofSeconds(10),
-      /* fault= */ Duration.ofSeconds(45),
-      /* callTimeout= */ Duration.ofSeconds(5),
-      /* sessionTtl= */ Duration.ofSeconds(10),
-      /* holders= */ 120,
-      /* stopsBetweenCalls= */ false,
-      List.of());
+  private static final Day.Form WHOLE =
+      new Day.Form(
+          EnumSet.allOf(Phase.class),
+          /* calm= */ Duration.ofSeconds(10),
+          /* fault= */ Duration.ofSeconds(45),
+          /* callTimeout= */ Duration.ofSeconds(5),
+          /* sessionTtl= */ Duration.ofSeconds(10),
+          /* holders= */ 120,
+          /* busyMachine= */ false,
+          List.of());
 
   @Test
   void shortDay_isNoWorseThanOnEtcd(@TempDir Path directory) throws Exception {
@@ -52,7 +61,9 @@ final class OrdinaryDayIT {
   @Test
   @Tag("nightly")
   void wholeDay_isNoWorseThanOnEtcd(@TempDir Path directory) throws Exception {
-    judge(new DayComparison(Day.run(Product.ETCD, WHOLE, directory), Day.run(Product.KVORUM, WHOLE, directory)));
+    judge(
+        new DayComparison(
+            Day.run(Product.ETCD, WHOLE, directory), Day.run(Product.KVORUM, WHOLE, directory)));
   }
 
   private static void judge(DayComparison days) {

@@ -1,6 +1,5 @@
 package io.kvorum.suite.day;
 
-
 /// The parts of the day, in their order.
 enum Phase {
   QUIET("quiet", false),

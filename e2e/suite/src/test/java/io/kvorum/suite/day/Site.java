@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Three members of either product, as on Kubernetes: with TLS, users, 1Gi of memory and a volume of
-/// 8Gi each. Clients reach them through proxies, so all come from one address.
+/// Three members of either product, as on Kubernetes: with TLS, users, 1Gi of memory and a volume
+/// of 8Gi each. Clients reach them through proxies, so all come from one address.
 ///
 /// The Service has an address for each member, and prefers that member while it is ready. So it is
 /// not chance where a client is.
@@ -50,7 +50,8 @@ final class Site {
     for (MemberProcess member : cluster.members()) {
       var volume = new LoopDisk(directory, "8G");
       closer.register(volume::close);
-      Files.createSymbolicLink(member.dataDirectory(), Files.createDirectory(volume.root().resolve("data")));
+      Files.createSymbolicLink(
+          member.dataDirectory(), Files.createDirectory(volume.root().resolve("data")));
       member.placeBehind(service.addresses());
       network.join(member.name(), member.address());
     }
@@ -64,7 +65,9 @@ final class Site {
 
   private void launch(MemberProcess member) {
     String hosts = network.hostsFile(member.name()).toString();
-    member.start(member.launch()
+    member.start(
+        member
+            .launch()
             // Linux may share the CPU out by session, as it does by a Pod's cgroup.
             .under("setsid", "unshare", "--mount", "sh", "-c", WITH_HOSTS, hosts)
             .environment("JDK_JAVA_OPTIONS", "-XX:MaxRAM=1g")
@@ -104,7 +107,11 @@ final class Site {
   }
 
   Access access(String user, int preferredMember) {
-    var tls = new Access.Tls(certificates.file("ca.crt"), certificates.file("client.crt"), certificates.file("client-pkcs8.key"));
+    var tls =
+        new Access.Tls(
+            certificates.file("ca.crt"),
+            certificates.file("client.crt"),
+            certificates.file("client-pkcs8.key"));
     return new Access(service.endpoint(preferredMember), tls, user, password(user));
   }
 
@@ -129,28 +136,37 @@ final class Site {
   void awaitRecovery() {
     for (MemberProcess member : cluster.members()) {
       member.awaitHealthy();
-      member.program().awaitWhileAlive(member.name() + " has recovered", Applications.BOUND,
-          () -> service.routesTo(member) && metrics(member, "kvorum_member_degraded").isEmpty());
+      member
+          .program()
+          .awaitWhileAlive(
+              member.name() + " has recovered",
+              Applications.BOUND,
+              () ->
+                  service.routesTo(member) && metrics(member, "kvorum_member_degraded").isEmpty());
     }
   }
 
   /// Makes [#LEADER] the leader.
   void restoreLeader() {
     MemberProcess leader = member(LEADER);
-    Await.until(leader.name() + " leads", Applications.BOUND, () -> {
-      if (!metrics(leader, "etcd_server_is_leader").isEmpty()) {
-        return true;
-      }
-      String id = cluster.succeedAt(leader.endpoint(), "endpoint", "status").split(", ", -1)[1];
-      return cluster.etcdctl("move-leader", id).exitCode() == 0;
-    });
+    Await.until(
+        leader.name() + " leads",
+        Applications.BOUND,
+        () -> {
+          if (!metrics(leader, "etcd_server_is_leader").isEmpty()) {
+            return true;
+          }
+          String id = cluster.succeedAt(leader.endpoint(), "endpoint", "status").split(", ", -1)[1];
+          return cluster.etcdctl("move-leader", id).exitCode() == 0;
+        });
   }
 
   /// The member's series of a metric, each as often as its value says.
   static Multiset<String> metrics(MemberProcess member, String name) throws IOException {
     Multiset<String> series = TreeMultiset.create();
     String page = Http.get(member.healthUrl() + "/metrics").body();
-    for (Matcher found = Pattern.compile("(?m)^(" + name + "\\b.*) (\\S+)$").matcher(page); found.find(); ) {
+    for (Matcher found = Pattern.compile("(?m)^(" + name + "\\b.*) (\\S+)$").matcher(page);
+        found.find(); ) {
       series.add(found.group(1), (int) Double.parseDouble(found.group(2)));
     }
     return series;

@@ -1,6 +1,5 @@
 package io.kvorum.suite.faults;
 
-import org.junit.jupiter.params.provider.CsvSource;
 import static io.kvorum.suite.faults.FaultyCluster.BOUND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -41,10 +40,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Clients behind a load balancer leave a member that fails their calls, and nobody else is worse off.
-/// Only the nightly tests check how long that takes.
+/// Clients behind a load balancer leave a member that fails their calls, and nobody else is worse
+/// off. Only the nightly tests check how long that takes.
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("store")
 final class DegradedMemberIT {

@@ -1,5 +1,7 @@
 package io.kvorum.suite.faults;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kvorum.testkit.Pacing;
 import io.kvorum.testkit.Program;
 import java.net.Socket;
@@ -8,13 +10,13 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /// A firewall before a load balancer. It drops a flow silently once neither end has sent a packet
 /// for some time. It asks the kernel for the packets, because a proxy reads no TCP keep-alive.
 public final class ForgetfulFirewall {
   private static final Duration PERIOD = Duration.ofSeconds(2);
-  private static final Pattern SOCKET = Pattern.compile("([\\d.]+)]?:(\\d+) +\\S*?([\\d.]+)]?:(\\d+)\\s.* segs_in:(\\d+)");
+  private static final Pattern SOCKET =
+      Pattern.compile("([\\d.]+)]?:(\\d+) +\\S*?([\\d.]+)]?:(\\d+)\\s.* segs_in:(\\d+)");
 
   /// It lasts while the number of a flow's packets stays the same.
   private record Silence(LinkProxy.Flow flow, long packets) {}
@@ -30,8 +32,11 @@ public final class ForgetfulFirewall {
       long now = System.nanoTime();
       for (LinkProxy proxy : balancer.proxies()) {
         for (LinkProxy.Flow flow : proxy.flows()) {
-          long count = packets.getOrDefault(ends(flow.near()), 0L) + packets.getOrDefault(ends(flow.far()), 0L);
-          if (now - sinceNanos.computeIfAbsent(new Silence(flow, count), _ -> now) > idleTimeout.toNanos()) {
+          long count =
+              packets.getOrDefault(ends(flow.near()), 0L)
+                  + packets.getOrDefault(ends(flow.far()), 0L);
+          if (now - sinceNanos.computeIfAbsent(new Silence(flow, count), _ -> now)
+              > idleTimeout.toNanos()) {
             proxy.forget(flow);
           }
         }
@@ -41,10 +46,13 @@ public final class ForgetfulFirewall {
 
   /// By the [#ends] of each socket.
   private static Map<String, Long> receivedPackets() {
-    String sockets = Program.command("ss", "-HOtin", "state", "established").run(FaultyCluster.BOUND).output();
+    String sockets =
+        Program.command("ss", "-HOtin", "state", "established").run(FaultyCluster.BOUND).output();
     var packets = new HashMap<String, Long>();
     for (Matcher found = SOCKET.matcher(sockets); found.find(); ) {
-      packets.put("/%s:%s /%s:%s".formatted(found.group(1), found.group(2), found.group(3), found.group(4)), Long.parseLong(found.group(5)));
+      packets.put(
+          "/%s:%s /%s:%s".formatted(found.group(1), found.group(2), found.group(3), found.group(4)),
+          Long.parseLong(found.group(5)));
     }
     assertThat(packets).as(sockets).isNotEmpty();
     return packets;

@@ -105,7 +105,7 @@ final class LinkProxy implements AutoCloseable {
       far.setTcpNoDelay(true);
       open.add(near);
       open.add(far);
-flows.add(new Flow(near, far));
+      flows.add(new Flow(near, far));
       Thread answers = Thread.ofVirtual().start(() -> pump(far, near, back));
       pump(near, far, there);
       answers.join();
@@ -116,7 +116,7 @@ flows.add(new Flow(near, far));
     } finally {
       open.remove(near);
       open.remove(far);
-flows.remove(new Flow(near, far));
+      flows.remove(new Flow(near, far));
     }
   }
 
@@ -149,7 +149,8 @@ flows.remove(new Flow(near, far));
     }
   }
 
-  private static CompletableFuture<?> deliver(byte[] bytes, Socket to, Duration transit, CompletableFuture<?> earlier) {
+  private static CompletableFuture<?> deliver(
+      byte[] bytes, Socket to, Duration transit, CompletableFuture<?> earlier) {
     return CompletableFuture.runAsync(
         () -> {
           Pacing.pause(transit);

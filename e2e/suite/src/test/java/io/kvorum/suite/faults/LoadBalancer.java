@@ -14,8 +14,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /// Passes each new connection to the first ready member. It probes as the operator's Pods are
-/// probed, and leaves open connections alone. It has an address for each member, at which that member
-/// comes first.
+/// probed, and leaves open connections alone. It has an address for each member, at which that
+/// member comes first.
 public final class LoadBalancer implements AutoCloseable {
   private static final int FAILURE_THRESHOLD = 3;
 
@@ -31,7 +31,8 @@ public final class LoadBalancer implements AutoCloseable {
       Collections.rotate(order, -first);
       addresses.add(Loopback.next(MemberProcess.CLIENT_PORT));
       var address = new InetSocketAddress(addresses.getLast(), MemberProcess.CLIENT_PORT);
-      proxies.add(new LinkProxy(address, () -> choose(order), new LinkCondition(), new LinkCondition()));
+      proxies.add(
+          new LinkProxy(address, () -> choose(order), new LinkCondition(), new LinkCondition()));
     }
     members.forEach(member -> Thread.ofVirtual().start(() -> probe(member)));
   }
@@ -69,10 +70,7 @@ public final class LoadBalancer implements AutoCloseable {
 
   private InetSocketAddress choose(List<MemberProcess> members) {
     MemberProcess chosen =
-        members.stream()
-            .filter(this::routesTo)
-            .findFirst()
-            .orElse(members.getFirst());
+        members.stream().filter(this::routesTo).findFirst().orElse(members.getFirst());
     return new InetSocketAddress(chosen.address(), MemberProcess.CLIENT_PORT);
   }
 

@@ -228,7 +228,15 @@ public final class MemberProcess implements AutoCloseable {
   /// waits for strace, which therefore gets a session with its own share of the CPU.
   public Program delaySyncs(String delay) {
     Program.needs("strace");
-    return Program.command("setsid", "strace", "-fqq", "-o/dev/null", "--trace=fdatasync", "--inject=fdatasync:delay_enter=" + delay, "-p" + program().pid()).start();
+    return Program.command(
+            "setsid",
+            "strace",
+            "-fqq",
+            "-o/dev/null",
+            "--trace=fdatasync",
+            "--inject=fdatasync:delay_enter=" + delay,
+            "-p" + program().pid())
+        .start();
   }
 
   /// Waits until it says that it serves, which takes a leader, and until its client port is open: a
