@@ -148,7 +148,7 @@ final class Day {
       case DISTANT_FOLLOWER -> moveFollowerAway();
       case PAUSES -> pauseMembers();
       case FIREWALL ->
-          ForgetfulFirewall.run(site.service(), FLOW_TIMEOUT, FLOW_TIMEOUT.plusSeconds(10));
+          ForgetfulFirewall.run(site.service(), FLOW_TIMEOUT, FLOW_TIMEOUT.plusSeconds(15));
       case CROWDED_VOLUME -> crowdVolume();
       case ROLLING_RESTART -> restartMembers();
     }
@@ -163,8 +163,10 @@ final class Day {
     harms.drainTo(seen);
     var outcome = new Outcome(seen, ImmutableMultiset.copyOf(protections));
     protections.clear();
-    // etcd drops the calls that meet a transfer.
-    applications.betweenCalls(site::restoreLeader);
+    if (!site.hasUsualLeader()) {
+      // etcd drops the calls that meet a transfer.
+      applications.betweenCalls(site::restoreLeader);
+    }
     return outcome;
   }
 

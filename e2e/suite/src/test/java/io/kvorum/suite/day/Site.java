@@ -146,6 +146,10 @@ final class Site {
     }
   }
 
+  boolean hasUsualLeader() throws IOException {
+    return !metrics(member(LEADER), "etcd_server_is_leader").isEmpty();
+  }
+
   /// Makes [#LEADER] the leader.
   void restoreLeader() {
     MemberProcess leader = member(LEADER);
@@ -153,7 +157,7 @@ final class Site {
         leader.name() + " leads",
         Applications.BOUND,
         () -> {
-          if (!metrics(leader, "etcd_server_is_leader").isEmpty()) {
+          if (hasUsualLeader()) {
             return true;
           }
           String id = cluster.succeedAt(leader.endpoint(), "endpoint", "status").split(", ", -1)[1];

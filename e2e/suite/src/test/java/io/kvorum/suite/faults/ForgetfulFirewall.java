@@ -14,9 +14,9 @@ import java.util.regex.Pattern;
 /// A firewall before a load balancer. It drops a flow silently once neither end has sent a packet
 /// for some time. It asks the kernel for the packets, because a proxy reads no TCP keep-alive.
 public final class ForgetfulFirewall {
-  private static final Duration PERIOD = Duration.ofSeconds(2);
+  private static final Duration PERIOD = Duration.ofSeconds(3);
   private static final Pattern SOCKET =
-      Pattern.compile("([\\d.]+)]?:(\\d+) +\\S*?([\\d.]+)]?:(\\d+)\\s.* segs_in:(\\d+)");
+      Pattern.compile("(127[\\d.]+)]?:(\\d+) +\\S*?([\\d.]+)]?:(\\d+)\\s.*? segs_in:(\\d+)");
 
   /// It lasts while the number of a flow's packets stays the same.
   private record Silence(LinkProxy.Flow flow, long packets) {}
@@ -26,16 +26,17 @@ public final class ForgetfulFirewall {
   /// Watches the flows for `length`. Those that it has dropped stay so.
   public static void run(LoadBalancer balancer, Duration idleTimeout, Duration length) {
     var sinceNanos = new HashMap<Silence, Long>();
-    for (long round = 0; round < length.dividedBy(PERIOD); round++) {
+    for (long began = System.nanoTime(); System.nanoTime() - began < length.toNanos(); ) {
       Pacing.pause(PERIOD);
-      Map<String, Long> packets = receivedPackets();
+      // The time that a reading takes must not count as silence.
       long now = System.nanoTime();
+      Map<String, Long> packets = receivedPackets();
       for (LinkProxy proxy : balancer.proxies()) {
         for (LinkProxy.Flow flow : proxy.flows()) {
           long count =
               packets.getOrDefault(ends(flow.near()), 0L)
                   + packets.getOrDefault(ends(flow.far()), 0L);
-          if (now - sinceNanos.computeIfAbsent(new Silence(flow, count), _ -> now)
+          if (now - sinceNanos.computeIfAbsent(new Silence(flow, count), _ -> System.nanoTime())
               > idleTimeout.toNanos()) {
             proxy.forget(flow);
           }
