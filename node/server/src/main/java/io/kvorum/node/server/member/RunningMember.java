@@ -143,7 +143,11 @@ public final class RunningMember implements Member {
           .name("open-listeners")
           .start(() -> {
             try {
-              parts.serve(listeners);
+              // Some clients never log in again after their token was rejected.
+              var _ = peers.tokenPoll.read(new MemberId(local.raft.leaderId())).join();
+              if (!stopping.get()) {
+                parts.serve(listeners);
+              }
             } catch (RuntimeException failure) {
               failed(failure);
             }
@@ -261,6 +265,9 @@ public final class RunningMember implements Member {
     // The connections close first. etcd's Go client logs in before it resumes a watch, and ends the
     // watch if the next server does not know that token.
     listeners.drain(Integer.MAX_VALUE);
+    if (graceful && local.raft.cluster().members().size() > 1) {
+      Departure.spread(local.streams);
+    }
     local.streams.stop();
     // Calls that outlast the drain get an answer before their connections close.
     long drainMillis = graceful ? DRAIN_MILLIS : 0;
