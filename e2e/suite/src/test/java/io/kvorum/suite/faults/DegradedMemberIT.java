@@ -164,7 +164,7 @@ final class DegradedMemberIT {
       if (outbound) {
         cluster.network().outbound(failing.name(), way -> way.losePacketsOver(1_400));
       }
-      try (LoadBalancer balancer = preferring(cluster, failing)) {
+      try (LoadBalancer balancer = preferring(cluster, leads ? cluster.follower() : failing)) {
         String[] put = {"--endpoints=" + balancer.endpoint(), "put", "k", "v".repeat(2_000)};
         assertThat(etcdctl(put)).isEmpty();
         failing.program().awaitLine(DRAINS_CLIENTS, Duration.ofSeconds(30));

@@ -1,5 +1,6 @@
 package io.kvorum.node.core.health;
 
+import java.util.function.ToLongFunction;
 import io.kvorum.node.core.health.Verdict.Step;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
@@ -33,6 +34,10 @@ public final class Health {
   /// How long the last reports count if no more arrive, and a witness's word.
   private static final int RECENT_PERIODS = 10;
 
+  /// Slowness costs a cluster at most one change of its leader in this time, because it may come
+  /// with the leadership.
+  private static final int HAND_OVER_PERIODS = 1_800;
+
   /// A shorter delay is never a symptom. It is just below one heartbeat.
   private static final long FLOOR_MILLIS = 80;
 
@@ -57,12 +62,13 @@ public final class Health {
   private MemberId leader = MemberId.NONE;
   private int quorum;
   private long applied;
-  private long probeBytes;
+  private int writeBytes;
   private long nowMillis;
   private long periodBeganMillis;
   private long contactMillis;
   private long acknowledgedMillis;
   private long followedMillis;
+  private long inheritedMillis = NEVER;
   private long witnessedMillis = NEVER;
 
   /// What the replica knows at a tick.
@@ -160,6 +166,9 @@ public final class Health {
     }
     if (!leader.equals(self)) {
       followedMillis = nowMillis;
+    } else if (followedMillis > ago(RECENT_PERIODS)
+        && count(FRESH_PERIODS, peer -> peer.step() == Step.TRANSFER_LEADERSHIP) > 0) {
+      inheritedMillis = nowMillis;
     }
     if (!isCutOff() && escalation.step().isReady()) {
       witnessedMillis = NEVER;
@@ -178,11 +187,7 @@ public final class Health {
   }
 
   private void measure(Situation situation, boolean endsPeriod) {
-    long committed = situation.committed();
-    for (Link link : links.values()) {
-      Report report = link.reportSince(ago(FRESH_PERIODS));
-      committed = Math.max(committed, report == null ? 0 : report.applied());
-    }
+    long committed = Math.max(situation.committed(), highest(Report::applied));
     waits.tick(nowMillis, situation.started() ? committed : 0, applied);
     delays.add(Math.max(readings.lateMillis(), readings.syncMillis()));
     if (endsPeriod) {
@@ -210,14 +215,14 @@ public final class Health {
   /// sync stands out probes too, or that sync would count for as long as nobody writes.
   private OptionalInt maybeProbe(Situation situation, boolean endsPeriod) {
     boolean waiting = Math.max(situation.writeMillis(), waits.probeMillis()) >= periodMillis;
-    probeBytes = waiting ? Math.max(probeBytes, situation.writeBytes()) : 0;
+    writeBytes = waiting ? Math.clamp(situation.writeBytes(), writeBytes, MAX_PROBE_BYTES) : 0;
     boolean wanted =
         waiting
             || (endsPeriod
                 && (count(FRESH_PERIODS, peer -> peer.waiting() >= periodMillis) > 0
-                    || fasterPeers(readings.syncMillis(), RATIO / 2) > 0));
+                    || fasterPeers(readings.syncMillis(), RATIO / 2) >= quorum));
     return wanted && !isCutOff() && waits.maybeBeginProbe()
-        ? OptionalInt.of((int) Math.min(probeBytes, MAX_PROBE_BYTES))
+        ? OptionalInt.of(Math.clamp(highest(Report::writeBytes), writeBytes, MAX_PROBE_BYTES))
         : OptionalInt.empty();
   }
 
@@ -364,6 +369,7 @@ public final class Health {
               delays.upperQuartile(),
               readings.outOfRoom() ? FAILED_PERIODS * periodMillis : waitingMillis(),
               waits.isProbedSince(ago(FRESH_PERIODS)),
+              writeBytes,
               link.echo(nowMillis)));
     });
     return reports;
@@ -373,8 +379,9 @@ public final class Health {
   /// be about to stop the old leader.
   private List<MemberId> degradedMembers() {
     var degraded = new ArrayList<MemberId>();
-    boolean isNewLeader = leader.equals(self) && followedMillis > ago(RECENT_PERIODS);
-    if (escalation.step().isAtLeast(isNewLeader ? Step.UNREADY : Step.TRANSFER_LEADERSHIP)) {
+    boolean isNew = followedMillis > ago(RECENT_PERIODS) || inheritedMillis > ago(HAND_OVER_PERIODS);
+    boolean stays = leader.equals(self) && isNew && !blocksFollowers();
+    if (escalation.step().isAtLeast(stays ? Step.UNREADY : Step.TRANSFER_LEADERSHIP)) {
       degraded.add(self);
     }
     links.forEach((peer, link) -> {
@@ -384,6 +391,15 @@ public final class Health {
       }
     });
     return degraded;
+  }
+
+  private long highest(ToLongFunction<Report> value) {
+    long highest = 0;
+    for (Link link : links.values()) {
+      Report report = link.reportSince(ago(FRESH_PERIODS));
+      highest = Math.max(highest, report == null ? 0 : value.applyAsLong(report));
+    }
+    return highest;
   }
 
   private int count(int agePeriods, Predicate<Report> wanted) {

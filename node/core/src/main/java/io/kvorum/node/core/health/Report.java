@@ -9,6 +9,7 @@ package io.kvorum.node.core.health;
 /// @param delay its longest delay, in its worse periods
 /// @param waiting how long its calls wait now
 /// @param probed whether a probe has just measured that
+/// @param writeBytes the size of its writes that have waited, for the probes of all
 public record Report(
     Verdict.Step step,
     int readyVoters,
@@ -17,6 +18,7 @@ public record Report(
     long delay,
     long waiting,
     boolean probed,
+    int writeBytes,
     Echo echo) {
 
   /// A time on the clock of one process. Only that process can compare it with another.

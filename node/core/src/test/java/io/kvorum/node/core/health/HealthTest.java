@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 final class HealthTest {
   private static final int TICK_MILLIS = 100;
 
-  private final Member leader = new Member(1);
+  private Member leader = new Member(1);
   private final Member second = new Member(2);
   private final Member third = new Member(3);
   private final List<Member> running = new ArrayList<>(List.of(leader, second, third));
@@ -34,6 +34,7 @@ final class HealthTest {
     boolean started = true;
     boolean applies = true;
     boolean outOfRoom;
+    boolean handsOver;
     long applied;
     long syncMillis = 2;
     long lateMillis;
@@ -103,6 +104,19 @@ final class HealthTest {
   }
 
   @Test
+  void slownessThatComesWithTheLeadership_movesItOnce() {
+    int changes = 0;
+    for (int passed = 0; passed < 900; passed++) {
+      running.forEach(member -> member.lateMillis = member == leader ? 85 : 10);
+      passSecond();
+      if (leader.handsOver) {
+        leader = running.get(++changes % running.size());
+      }
+    }
+    assertThat(changes).isOne();
+  }
+
+  @Test
   void failingMember_isDrainedToASlowPeer() {
     second.lateMillis = 90;
     secondsUntil(second, Step.TRANSFER_LEADERSHIP);
@@ -112,6 +126,8 @@ final class HealthTest {
   @Test
   void healthyMembers_neverProbe() {
     third.writeMillis = 900;
+    second.syncMillis = 90;
+    third.syncMillis = 90;
     assertStaysHealthy(third);
     assertThat(running).allMatch(member -> member.probes.isEmpty());
   }
@@ -124,7 +140,7 @@ final class HealthTest {
     third.writeBytes = 0;
     assertThat(secondsUntil(third, Step.DRAIN)).isLessThan(12);
     assertThat(secondsUntil(third, Step.HEALTHY)).as("without clients").isEqualTo(1_000);
-    assertThat(third.probes).containsOnly(2_000);
+    running.forEach(member -> assertThat(member.probes).containsOnly(2_000));
   }
 
   @Test
@@ -324,6 +340,7 @@ final class HealthTest {
                 member.writeMillis,
                 member.writeBytes));
     member.verdict = outcome.verdict();
+    member.handsOver = outcome.degraded().contains(member.id);
     member.actions.addAll(outcome.actions());
     if (outcome.probeBytes().isPresent()) {
       member.probes.add(outcome.probeBytes().getAsInt());

@@ -50,7 +50,7 @@ final class HealthEscalation {
     switch (verdict.step()) {
       case HEALTHY -> LOG.info("this member no longer counts as degraded");
       case TRANSFER_LEADERSHIP ->
-          LOG.warn("this member is degraded, and leaves the leadership to others: {}", why);
+          LOG.warn("this member is degraded, but keeps serving: {}", why);
       case UNREADY -> LOG.warn("this member is degraded, and is not ready: {}", why);
       case DRAIN -> LOG.warn("this member is degraded, and drains its clients: {}", why);
     }

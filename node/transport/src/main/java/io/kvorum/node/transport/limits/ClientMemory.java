@@ -143,6 +143,7 @@ public final class ClientMemory {
   public void open(Channel channel) {
     var connection = new ConnectionMemory(this, channel);
     channel.attr(ConnectionMemory.OF_CHANNEL).set(connection);
+    channel.pipeline().addFirst(connection.new Input());
     synchronized (this) {
       connections.add(connection);
     }

@@ -1,5 +1,6 @@
 package io.kvorum.node.transport.limits;
 
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.kvorum.node.net.background.Timers;
@@ -119,6 +120,17 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   Object sender() {
     Share now = share;
     return now.isProven() ? now.owner() : unproven.owner();
+  }
+
+  /// Counts the bytes that arrive, whatever their protocol.
+  final class Input extends ChannelInboundHandlerAdapter {
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+      if (message instanceof ByteBuf buffer) {
+        received(buffer.readableBytes());
+      }
+      ctx.fireChannelRead(message);
+    }
   }
 
   /// Counts input for the [HeapBreaker]. Closes the connection if its sender is blocked.

@@ -159,6 +159,7 @@ final class PeerCodec {
         .setDelay(report.delay())
         .setWaiting(report.waiting())
         .setProbed(report.probed())
+        .setWriteBytes(report.writeBytes())
         .setSession(echo.sent().session())
         .setSent(echo.sent().millis())
         .setEchoedSession(echo.received().session())
@@ -176,6 +177,7 @@ final class PeerCodec {
         report.getDelay(),
         report.getWaiting(),
         report.getProbed(),
+        report.getWriteBytes(),
         new Report.Echo(
             new Report.Stamp(report.getSession(), report.getSent()),
             new Report.Stamp(report.getEchoedSession(), report.getEchoedSent()),
