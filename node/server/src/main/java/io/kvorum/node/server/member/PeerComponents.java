@@ -79,7 +79,7 @@ final class PeerComponents {
             failed);
     tokenPoll =
         new TokenPoll(
-            local.raft, storage.views, network.leaderClient(), local.authentication.table());
+            local.raft, storage.views, network, local.authentication.table());
     hashes = new StateHashes(local.raftStage, storage.views);
     comparison =
         new StateComparison(

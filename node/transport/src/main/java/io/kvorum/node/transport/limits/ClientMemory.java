@@ -498,7 +498,7 @@ public final class ClientMemory {
   private void close(ConnectionMemory connection, Protection protection, String why) {
     protection.record(
         connection.share(),
-        "its connection is closed: it holds %d KiB of the pool's %d MiB, and %s"
+        "its connection is closed: it holds %d KiB of the pool's %d MiB, and %s; fix that client or raise the memory limit"
             .formatted(
                 (connection.reportedKept + connection.inTransit()) >> 10, capacity >> 20, why));
     forget(connection);

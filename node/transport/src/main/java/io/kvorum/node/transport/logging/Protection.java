@@ -24,6 +24,7 @@ public enum Protection {
   WATCHERS,
   LEASES,
   ACCOUNTS,
+  TOKENS,
   TENANT_QUOTA,
   QUEUE_FULL,
   BACKUPS,

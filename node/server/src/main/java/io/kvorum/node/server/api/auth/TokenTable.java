@@ -1,5 +1,10 @@
 package io.kvorum.node.server.api.auth;
 
+import io.kvorum.node.transport.logging.Protection;
+import java.util.stream.Collectors;
+import java.util.Comparator;
+import java.util.Collections;
+import java.util.List;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.kvorum.node.core.kv.apply.Applied;
@@ -34,8 +39,10 @@ public final class TokenTable implements StateObserver {
   /// How often in its time to live the use of a busy token is published.
   private static final int PUBLICATIONS_PER_TTL = 30;
 
-  /// A page shares its connection with lease renewals.
   private static final int PAGE_BYTES = 128 << 10;
+
+  /// Each takes about 300 bytes, so all take less than a twelfth of the heap.
+  static final long MAX_TOKENS = Math.min(Runtime.getRuntime().maxMemory() >> 12, 200_000);
 
   private final long ttlNanos;
   private final LongSupplier nanoTime;
@@ -215,13 +222,33 @@ public final class TokenTable implements StateObserver {
         entry.usedNanos = now;
       }
       if (isExpired(entry, now)) {
-        entries.remove(entry.first.tokenDigest());
-        published.remove(entry.sequence);
+        remove(entry);
       } else if (entry.usedNanos != entry.publishedUseNanos
           && now - entry.publishedUseNanos >= ttlNanos / PUBLICATIONS_PER_TTL) {
         publish(entry);
       }
     }
+    if (entries.size() > MAX_TOKENS) {
+      evict(now);
+    }
+  }
+
+  /// Ends the least recently used tenth of the tokens of the user that has the most.
+  private void evict(long now) {
+    var byUser = entries.values().stream().collect(Collectors.groupingBy(e -> e.first.user()));
+    List<Entry> most = Collections.max(byUser.values(), Comparator.comparingInt(List::size));
+    Protection.TOKENS.record(most.getFirst().first.user(), "its oldest tokens end");
+    // Calls go on meanwhile, and must not change the order.
+    most.stream()
+        .map(each -> Map.entry(Math.max(each.usedNanos - now, each.appliedNanos - now), each))
+        .sorted(Map.Entry.comparingByKey())
+        .limit(Math.ceilDiv(most.size(), 10))
+        .forEach(oldest -> remove(oldest.getValue()));
+  }
+
+  private void remove(Entry entry) {
+    entries.remove(entry.first.tokenDigest());
+    published.remove(entry.sequence);
   }
 
   private void publish(Entry entry) {

@@ -35,6 +35,10 @@ public final class PeerNetwork {
   private final PeerChannels channels;
   private final PeerTransport transport;
   private final LeaderClient leaderClient;
+
+  /// Has connections of its own, so that no lease renewal waits behind a page of tokens.
+  final LeaderClient tokenClient;
+
   private final Hooks hooks;
   private final Supplier<WitnessSearch> newSearch;
   private @Nullable WitnessSearch search;
@@ -72,6 +76,8 @@ public final class PeerNetwork {
     transport =
         new PeerTransport(
             self, raftStage, channels, counters, disks, hooks.onRemoved(), hooks.snapshotReaders());
+    tokenClient =
+        new LeaderClient(raftStage, transport, channels, config.timing().requestTimeoutMillis());
     leaderClient =
         new LeaderClient(raftStage, transport, channels, config.timing().requestTimeoutMillis());
   }
@@ -169,6 +175,7 @@ public final class PeerNetwork {
         .execute(() -> {
           transport.close();
           leaderClient.close();
+          tokenClient.close();
         });
     port.stopListening();
   }

@@ -16,10 +16,10 @@ public final class TokenPoll {
   private final TokenTable table;
   private final Map<MemberId, Long> cursors = new ConcurrentHashMap<>();
 
-  public TokenPoll(RaftStatus raft, LatestView views, LeaderClient peers, TokenTable table) {
+  public TokenPoll(RaftStatus raft, LatestView views, PeerNetwork network, TokenTable table) {
     this.raft = raft;
     this.views = views;
-    this.peers = peers;
+    this.peers = network.tokenClient;
     this.table = table;
   }
 

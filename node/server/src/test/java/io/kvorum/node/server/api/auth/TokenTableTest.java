@@ -46,6 +46,25 @@ final class TokenTableTest {
     Seeds.forEach(200, this::simulate);
   }
 
+  @Test
+  void fullTable_endsTheOldestTokensOfTheUserWithTheMost() {
+    var table = new TokenTable(TTL, () -> nanos++, APPLIED, 1);
+    apply(new AuthCommand.UserAdd("other", "hash", false));
+    table.forwarded(
+        new Outcome.Authenticated(0, "other", TokenTable.digest(SECRET), accounts().revision(), 1));
+    Accounts accounts = accounts();
+    for (long i = TokenTable.MAX_TOKENS; i > 0; i--) {
+      table.forwarded(
+          new Outcome.Authenticated(0, "root", TokenTable.digest("t" + i), accounts.revision(), 1));
+    }
+
+    table.sweep();
+
+    assertThat(table.belongsTo("t" + TokenTable.MAX_TOKENS, "root", accounts)).isFalse();
+    assertThat(table.belongsTo("t1", "root", accounts)).isTrue();
+    assertThat(table.belongsTo(SECRET, "other", accounts)).isTrue();
+  }
+
   private void simulate(RandomGenerator random) {
     var members = new ArrayList<>(List.of(member(random), member(random), member(random)));
     long[][] cursors = new long[3][3];
