@@ -102,8 +102,8 @@ public final class FailureDetector {
             "it catches up by itself");
   }
 
-  /// A successor gets a healthy member's data, and needs a quarter of its volume for the log and the
-  /// margin. The full member's own size may be out of date.
+  /// A successor gets a healthy member's data, and needs a quarter of its volume for the log and
+  /// the margin. The full member's own size may be out of date.
   private MemberDiagnosis ifDataFits(MemberDiagnosis ofFullVolume) {
     boolean fits =
         s.observed().members().stream()
@@ -304,7 +304,8 @@ public final class FailureDetector {
                   "it cannot listen on its ports",
                   "check the ports of the other containers in spec.podTemplate");
           case 73 ->
-              ifDataFits(repeated(pod, Reason.DISK_FULL, "its volume is full", "raise spec.storage.size"));
+              ifDataFits(
+                  repeated(pod, Reason.DISK_FULL, "its volume is full", "raise spec.storage.size"));
           case 74 ->
               repeated(pod, Reason.DISK_FAILED, "its disk fails", "check its volume and its node");
           case 77 ->

@@ -384,7 +384,9 @@ final class PlanScript {
     @Nullable String volume = line.containsKey("noVolume") ? null : "v";
     if (line.containsKey("suspect")) {
       return new StoreMemberRecord(
-          learner ? MemberPhase.LEARNER : line.containsKey("fullDisk") ? MemberPhase.VOTER : MemberPhase.UNREACHABLE,
+          learner
+              ? MemberPhase.LEARNER
+              : line.containsKey("fullDisk") ? MemberPhase.VOTER : MemberPhase.UNREACHABLE,
           url,
           memberId,
           volume,

@@ -82,8 +82,7 @@ final class SmallDiskIT {
       Volume volume = volumes.get((int) full.id - 1);
       awaitReserve(volume, 3);
       volume.leave(0);
-      Await.until(
-          "it steps aside", LocalCluster.BOUND, () -> isOutOfRoom(full) && !full.leads());
+      Await.until("it steps aside", LocalCluster.BOUND, () -> isOutOfRoom(full) && !full.leads());
 
       for (int key = 0; key < 100; key++) {
         assertThat(write(other, key)).isEqualTo("OK");
@@ -96,7 +95,9 @@ final class SmallDiskIT {
       Await.until("it says why", LocalCluster.BOUND, () -> isOutOfRoom(full));
 
       // Now the quorum needs it.
-      cluster.nodes().stream().filter(n -> n != full && n != other).forEach(LocalCluster.Node::stop);
+      cluster.nodes().stream()
+          .filter(n -> n != full && n != other)
+          .forEach(LocalCluster.Node::stop);
       volume.free();
       Await.until("it serves", LocalCluster.BOUND, () -> write(full, 0).equals("OK"));
       assertThat(range(full, "k99").getKvsCount()).isOne();

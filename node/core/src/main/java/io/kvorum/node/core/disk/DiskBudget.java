@@ -223,7 +223,8 @@ public final class DiskBudget {
         : Math.max(0, share - chargedBytes - earlierChargedBytes) / ROWS_PER_DELETION;
   }
 
-  /// Charges a deletion or a revocation until the reports show it. Returns false if it does not fit.
+  /// Charges a deletion or a revocation until the reports show it. Returns false if it does not
+  /// fit.
   public synchronized boolean maybeDelete(long keyBytes) {
     boolean fits = keyBytes <= deletableBytes();
     chargedBytes += fits ? ROWS_PER_DELETION * keyBytes : 0;

@@ -128,7 +128,8 @@ public final class Health {
     measure(situation, endsPeriod);
     boolean isVoter = situation.membership().isVoter(self);
     // Without room, a start never catches up.
-    boolean assessed = isVoter && (situation.started() || now.outOfRoom()) && links.size() >= quorum;
+    boolean assessed =
+        isVoter && (situation.started() || now.outOfRoom()) && links.size() >= quorum;
     assess(assessed);
     List<DrainAction> actions = escalation.act(progressed);
     return new Outcome(

@@ -21,8 +21,7 @@ public record LogOptions(
   /// Returns the default sizes, or smaller ones for a small disk.
   public static LogOptions forDisk(Disk disk) {
     int least = DEFAULT.firstSegmentBytes;
-    int segmentBytes =
-        Math.clamp(disk.fileBytes() / least * least, least, DEFAULT.segmentBytes);
+    int segmentBytes = Math.clamp(disk.fileBytes() / least * least, least, DEFAULT.segmentBytes);
     return new LogOptions(segmentBytes, least, DEFAULT.spareSegments, DEFAULT.recentBytes);
   }
 

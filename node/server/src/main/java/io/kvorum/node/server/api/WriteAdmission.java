@@ -304,7 +304,10 @@ public final class WriteAdmission implements StateObserver {
         boolean isCharged = space.mustCharge(command);
         ApiError rejection =
             named instanceof Command.OnBehalf(Identity user, _)
-                ? new ClientIdentity.Known(user).rejection(view.accounts(), access -> isCharged ? access.command(command, view) : access.anyUser())
+                ? new ClientIdentity.Known(user)
+                    .rejection(
+                        view.accounts(),
+                        access -> isCharged ? access.command(command, view) : access.anyUser())
                 : null;
         if (rejection != null) {
           fail(rejection);
@@ -314,7 +317,10 @@ public final class WriteAdmission implements StateObserver {
           fail(ApiError.DELETION_TOO_LARGE);
         } else {
           estimate(command, view);
-          reserve(command instanceof Operation operation ? Upload.COPIES * DryRun.responseBytes(backend, view, operation) : 0);
+          reserve(
+              command instanceof Operation operation
+                  ? Upload.COPIES * DryRun.responseBytes(backend, view, operation)
+                  : 0);
         }
       }
     }

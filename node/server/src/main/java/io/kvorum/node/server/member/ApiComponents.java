@@ -73,8 +73,7 @@ final class ApiComponents {
             raft,
             backend,
             config.limits(),
-            new SpaceGuard.Parts(
-                storage.views, storage.disk, freeSpace, failed));
+            new SpaceGuard.Parts(storage.views, storage.disk, freeSpace, failed));
     admission =
         new WriteAdmission(
             backend,
@@ -101,10 +100,7 @@ final class ApiComponents {
     RaftStatus raft = local.raft;
     var accounting = new ResponseAccounting(backend.memory());
     var gate =
-        new PreconditionInterceptor(
-            raft,
-peers::leaderForLeases,
-            () -> backend.verdict().stuck());
+        new PreconditionInterceptor(raft, peers::leaderForLeases, () -> backend.verdict().stuck());
     var keys =
         new KvService(
             backend,

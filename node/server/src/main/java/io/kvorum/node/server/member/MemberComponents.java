@@ -104,7 +104,12 @@ final class MemberComponents {
             ticker.get()));
     var leaseDriver =
         new LeaseDriver(
-            local.raftStage, local.lessor, local.ids, storage.views, local.backend.counters(), api.space::whenCharged);
+            local.raftStage,
+            local.lessor,
+            local.ids,
+            storage.views,
+            local.backend.counters(),
+            api.space::whenCharged);
     local.raftStage.loop().execute(leaseDriver::start);
     api.v2.start(local.raftStage.loop(), local.backend);
     startTimers();

@@ -45,7 +45,9 @@ public final class DiskReserve {
   /// Measures the file system of a directory.
   public static Disk diskOf(Path directory) {
     long totalBytes = directory.toFile().getTotalSpace();
-    return totalBytes <= 0 ? Disk.PLENTY : new Disk(directory.toFile().getUsableSpace(), totalBytes);
+    return totalBytes <= 0
+        ? Disk.PLENTY
+        : new Disk(directory.toFile().getUsableSpace(), totalBytes);
   }
 
   /// What a running member can get.

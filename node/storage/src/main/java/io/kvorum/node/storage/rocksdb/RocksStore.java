@@ -313,10 +313,10 @@ public final class RocksStore implements KvStore {
     users.enter();
     try (var how = new FlushOptions().setWaitForFlush(wait).setAllowWriteStall(false)) {
       if (wait) {
- awaitingRoom(() -> db.flush(how, families));
-} else {
-db.flush(how, families);
-}
+        awaitingRoom(() -> db.flush(how, families));
+      } else {
+        db.flush(how, families);
+      }
     } catch (RocksDBException e) {
       // A flush that nobody waits for is only an attempt to gain space.
       if (wait || !mayPass(e)) {
@@ -575,8 +575,9 @@ db.flush(how, families);
       if (info.compactionReason() != CompactionReason.kLevelL0FilesNum) {
         ThreadPriority.lowerCurrent();
       }
-      settings.beforeWriting().accept(
-          info.inputFiles().stream().mapToLong(file -> new File(file).length()).sum());
+      settings
+          .beforeWriting()
+          .accept(info.inputFiles().stream().mapToLong(file -> new File(file).length()).sum());
     }
 
     @Override

@@ -81,7 +81,8 @@ public record StoreSettings(
   /// Returns a copy for a member's disk.
   public StoreSettings onDisk(Disk disk, DiskReserve reserve) {
     long unflushed = Math.clamp(disk.fileBytes(), MEBIBYTE, unflushedBytes);
-    return new StoreSettings(blockCacheBytes, unflushed, maxOpenFiles, reserve::makeRoomFor, reserve::awaitRoom);
+    return new StoreSettings(
+        blockCacheBytes, unflushed, maxOpenFiles, reserve::makeRoomFor, reserve::awaitRoom);
   }
 
   public StoreSettings {

@@ -116,7 +116,8 @@ final class CompactionWorkTest {
   @ParameterizedTest
   @CsvSource({"50000, 4000", "14000, 1000", "2548, 500", "2048, 0"})
   void limit_fallsWithTheFreeSpace(long freeMebibytes, long limitMebibytes) {
-    assertThat(new Disk(freeMebibytes << 20, 1L << 40).deadHistoryBytes(8_000L << 20, 10_000L << 20))
+    assertThat(
+            new Disk(freeMebibytes << 20, 1L << 40).deadHistoryBytes(8_000L << 20, 10_000L << 20))
         .isEqualTo(limitMebibytes << 20);
   }
 

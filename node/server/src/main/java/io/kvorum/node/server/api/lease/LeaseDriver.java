@@ -33,7 +33,8 @@ public final class LeaseDriver {
       Lessor lessor,
       RequestIds ids,
       LatestView views,
-      MemberCounters counters, BiConsumer<Command, Runnable> ifDiskHasRoom) {
+      MemberCounters counters,
+      BiConsumer<Command, Runnable> ifDiskHasRoom) {
     this.raftStage = raftStage;
     this.lessor = lessor;
     this.ids = ids;

@@ -125,7 +125,12 @@ final class PeerLink {
 
   void report(Report report, Disk disk) {
     reported = true;
-    control.sendSign(MessageBatch.newBuilder().setHealth(PeerCodec.writeReport(report)).setDiskFreeBytes(disk.freeBytes()).setDiskTotalBytes(disk.totalBytes()).build());
+    control.sendSign(
+        MessageBatch.newBuilder()
+            .setHealth(PeerCodec.writeReport(report))
+            .setDiskFreeBytes(disk.freeBytes())
+            .setDiskTotalBytes(disk.totalBytes())
+            .build());
   }
 
   void flush() {

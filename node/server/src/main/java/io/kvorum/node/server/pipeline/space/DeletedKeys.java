@@ -26,13 +26,15 @@ final class DeletedKeys {
 
   static boolean mayDelete(Object request) {
     return request instanceof Command.Txn txn
-        ? Stream.concat(txn.success().stream(), txn.failure().stream()).anyMatch(DeletedKeys::mayDelete)
+        ? Stream.concat(txn.success().stream(), txn.failure().stream())
+            .anyMatch(DeletedKeys::mayDelete)
         : request instanceof Command.DeleteRange || request instanceof Command.LeaseRevoke;
   }
 
   private void add(Object request, ReadView view) {
     if (request instanceof Command.Txn txn) {
-      Stream.concat(txn.success().stream(), txn.failure().stream()).forEach(each -> add(each, view));
+      Stream.concat(txn.success().stream(), txn.failure().stream())
+          .forEach(each -> add(each, view));
     } else if (request instanceof Command.LeaseRevoke(long lease)) {
       var _ = view.allAttached(lease, this::count);
     } else if (request instanceof Command.DeleteRange delete && !delete.range().isEmpty()) {

@@ -30,7 +30,10 @@ public final class MemberDisk {
   private final DiskBudget budget;
 
   public MemberDisk(
-      DataDirectory.Directories directories, StateHolder stateHolder, DiskReserve reserve, DiskBudget budget) {
+      DataDirectory.Directories directories,
+      StateHolder stateHolder,
+      DiskReserve reserve,
+      DiskBudget budget) {
     state = directories.state();
     log = directories.log();
     this.stateHolder = stateHolder;

@@ -4,8 +4,8 @@ import io.kvorum.node.core.disk.DiskBudget;
 import io.kvorum.node.core.disk.DiskBudget.Disk;
 import java.util.concurrent.TimeUnit;
 
-/// Decides whether NOSPACE should be raised. It ends only with clearly more room
-/// than it began with, so that it does not come and go. Any thread may call it.
+/// Decides whether NOSPACE should be raised. It ends only with clearly more room than it began
+/// with, so that it does not come and go. Any thread may call it.
 final class SpaceAlarm {
   /// Writes wait for this long before a disk counts as full. Trimming the log or a RocksDB
   /// compaction often makes room sooner.

@@ -56,7 +56,8 @@ public final class SpaceGuard implements WriteAdmission.Space {
   private final AtomicBoolean changingAlarm = new AtomicBoolean();
   private final AtomicBoolean compacting = new AtomicBoolean();
   private final ScheduledExecutorService timer =
-      new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().name("space").daemon().factory(), new DiscardPolicy());
+      new ScheduledThreadPoolExecutor(
+          1, Thread.ofPlatform().name("space").daemon().factory(), new DiscardPolicy());
 
   /// Whether the cluster's disk is full. It may have no room to commit the alarm.
   private volatile boolean isFull;
@@ -75,10 +76,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
   ///
   /// @param freeSpace gives up what the member keeps for others, as far as the disk needs it
   public record Parts(
-      LatestView views,
-      MemberDisk disk,
-      Runnable freeSpace,
-      Consumer<Throwable> onFailure) {}
+      LatestView views, MemberDisk disk, Runnable freeSpace, Consumer<Throwable> onFailure) {}
 
   public SpaceGuard(RaftStatus raft, Proposer proposer, NodeConfig.Limits limits, Parts parts) {
     this.raft = raft;
@@ -150,15 +148,20 @@ public final class SpaceGuard implements WriteAdmission.Space {
       propose.run();
       return;
     }
-    Timers.after(timer, 0, TimeUnit.MILLISECONDS, () -> {
-      try (ReadView view = parts.views().retain()) {
-        if (maybeCharge(command, view)) {
-          propose.run();
-        } else {
-          Protection.DELETION_TOO_LARGE.record(null, "the disk has no room to delete the keys of an expired lease");
-        }
-      }
-    });
+    Timers.after(
+        timer,
+        0,
+        TimeUnit.MILLISECONDS,
+        () -> {
+          try (ReadView view = parts.views().retain()) {
+            if (maybeCharge(command, view)) {
+              propose.run();
+            } else {
+              Protection.DELETION_TOO_LARGE.record(
+                  null, "the disk has no room to delete the keys of an expired lease");
+            }
+          }
+        });
   }
 
   /// The quota does not count the v2 tree, but the tree must not fill the disk. Files keep
@@ -224,9 +227,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
   private void tick(WriteAdmission writes, Gauges gauges) {
     long appliedIndex = parts.views().stats().appliedIndex();
     boolean isIdle =
-        appliedIndex == lastAppliedIndex
-            && writes.isIdle()
-            && budget.cluster().ampleBytes() > 0;
+        appliedIndex == lastAppliedIndex && writes.isIdle() && budget.cluster().ampleBytes() > 0;
     lastAppliedIndex = appliedIndex;
     idleTicks = isIdle ? idleTicks + 1 : 0;
     if (idleTicks <= WriteScheduler.SHARED_TICKS || idleTicks % TICKS_PER_IDLE_POLL == 0) {

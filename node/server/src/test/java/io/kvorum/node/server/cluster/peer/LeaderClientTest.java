@@ -65,7 +65,14 @@ final class LeaderClientTest {
     var channels = new PeerChannels(loops.group(), loop, Optional.empty());
     var self = new PeerTransport.Self(1, FOLLOWER, List.of());
     var transport =
-        new PeerTransport(self, stage, channels, new MemberCounters(), new DiskBudget(FOLLOWER), () -> {}, _ -> false);
+        new PeerTransport(
+            self,
+            stage,
+            channels,
+            new MemberCounters(),
+            new DiskBudget(FOLLOWER),
+            () -> {},
+            _ -> false);
     var client = new LeaderClient(stage, transport, channels, TIMEOUT_MILLIS);
     var leader = new Sender(PeerHeaders.PROTOCOL, 1, LEADER, FOLLOWER, List.of(url));
     loop.execute(() -> transport.onStreamOpened(leader));

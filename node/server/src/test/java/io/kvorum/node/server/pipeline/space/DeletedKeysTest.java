@@ -65,7 +65,9 @@ final class DeletedKeysTest {
         apply(kv, deletion);
         store.flush();
 
-        assertThat(tableBytes(copy) - before).isBetween(1L, 4 * keyBytes).isLessThan(4 * Math.min(view.liveKeyBytes(), before));
+        assertThat(tableBytes(copy) - before)
+            .isBetween(1L, 4 * keyBytes)
+            .isLessThan(4 * Math.min(view.liveKeyBytes(), before));
       }
     } finally {
       store.close();

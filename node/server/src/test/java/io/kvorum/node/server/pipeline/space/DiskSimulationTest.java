@@ -23,64 +23,73 @@ final class DiskSimulationTest {
 
   @Test
   void minority_limitsNoClient_whateverItsDisksDo() {
-    Seeds.forEach(SEEDS, random -> {
-      var world = new World(random, random.nextInt(3, 6), 100 * MEBIBYTE);
-      for (int tick = 0; tick < 600; tick++) {
-        if (random.nextInt(40) == 0) {
-          Voter victim = world.voters.get(random.nextInt((world.voters.size() - 1) / 2));
-          victim.freeBytes = random.nextLong(1L << random.nextInt(20, 31));
-          victim.runs = random.nextInt(3) > 0;
-        }
-        world.tick();
-        for (Voter voter : world.running()) {
-          assertThat(voter.verdict).isEqualTo(SpaceAlarm.Verdict.END);
-          assertThat(voter.budget.cluster().freeBytes()).isGreaterThan(TOTAL / 2);
-          assertThat(voter.budget.deletableBytes()).isEqualTo(Long.MAX_VALUE);
-          assertThat(voter.freeBytes)
-              .matches(free -> voter.budget.isOutOfRoom() ? free < 32 * MEBIBYTE : free >= 16 * MEBIBYTE);
-        }
-      }
-    });
+    Seeds.forEach(
+        SEEDS,
+        random -> {
+          var world = new World(random, random.nextInt(3, 6), 100 * MEBIBYTE);
+          for (int tick = 0; tick < 600; tick++) {
+            if (random.nextInt(40) == 0) {
+              Voter victim = world.voters.get(random.nextInt((world.voters.size() - 1) / 2));
+              victim.freeBytes = random.nextLong(1L << random.nextInt(20, 31));
+              victim.runs = random.nextInt(3) > 0;
+            }
+            world.tick();
+            for (Voter voter : world.running()) {
+              assertThat(voter.verdict).isEqualTo(SpaceAlarm.Verdict.END);
+              assertThat(voter.budget.cluster().freeBytes()).isGreaterThan(TOTAL / 2);
+              assertThat(voter.budget.deletableBytes()).isEqualTo(Long.MAX_VALUE);
+              assertThat(voter.freeBytes)
+                  .matches(free ->
+                      voter.budget.isOutOfRoom() ? free < 32 * MEBIBYTE : free >= 16 * MEBIBYTE);
+            }
+          }
+        });
   }
 
   @Test
   void greedyWriters_getNoSpace_whileAQuorumCanStillDelete() {
-    Seeds.forEach(SEEDS, random -> {
-      var world = new World(random, random.nextInt(1, 6), random.nextLong(50 * MEBIBYTE));
-      world.shrinkDisksAndStopAMinority();
-      for (int tick = 0; tick < 1_500; tick++) {
-        for (Voter voter : world.running()) {
-          long allowed = voter.budget.cluster().bytesPerTick(world.voters.size());
-          world.write(allowed > 0 ? 2 * Math.clamp(allowed, MEBIBYTE / 4, 4 * MEBIBYTE) : 0);
-        }
-        world.tick();
-      }
-      assertThat(world.running()).allMatch(voter -> voter.verdict == SpaceAlarm.Verdict.RAISE);
-      assertThat(world.running()).anyMatch(voter -> voter.budget.usable().spareBytes() < 0);
-      assertThat(world.quorumFreeBytes()).isGreaterThan(4 * world.keyBytes);
+    Seeds.forEach(
+        SEEDS,
+        random -> {
+          var world = new World(random, random.nextInt(1, 6), random.nextLong(50 * MEBIBYTE));
+          world.shrinkDisksAndStopAMinority();
+          for (int tick = 0; tick < 1_500; tick++) {
+            for (Voter voter : world.running()) {
+              long allowed = voter.budget.cluster().bytesPerTick(world.voters.size());
+              world.write(allowed > 0 ? 2 * Math.clamp(allowed, MEBIBYTE / 4, 4 * MEBIBYTE) : 0);
+            }
+            world.tick();
+          }
+          assertThat(world.running()).allMatch(voter -> voter.verdict == SpaceAlarm.Verdict.RAISE);
+          assertThat(world.running()).anyMatch(voter -> voter.budget.usable().spareBytes() < 0);
+          assertThat(world.quorumFreeBytes()).isGreaterThan(4 * world.keyBytes);
 
-      world.running().stream().limit(world.members.quorum()).forEach(voter -> voter.freeBytes = TOTAL);
-      world.settle();
-      assertThat(world.running()).allMatch(voter -> voter.verdict == SpaceAlarm.Verdict.END);
-    });
+          world.running().stream()
+              .limit(world.members.quorum())
+              .forEach(voter -> voter.freeBytes = TOTAL);
+          world.settle();
+          assertThat(world.running()).allMatch(voter -> voter.verdict == SpaceAlarm.Verdict.END);
+        });
   }
 
   @Test
   void concurrentDeletions_atAllMembers_leaveAQuorumRoom() {
-    Seeds.forEach(SEEDS, random -> {
-      var world = new World(random, random.nextInt(1, 6), TOTAL);
-      world.shrinkDisksAndStopAMinority();
-      long before = world.quorumFreeBytes();
-      for (int tick = 0; tick < 300; tick++) {
-        for (Voter voter : world.running()) {
-          long keyBytes = random.nextLong(1L << random.nextInt(20, 30));
-          world.write(voter.budget.maybeDelete(keyBytes) ? 4 * keyBytes : 0);
-        }
-        world.tick();
-        assertThat(world.quorumFreeBytes()).isPositive();
-      }
-      assertThat(world.quorumFreeBytes()).as("deletions pass").isLessThan(before * 3 / 4);
-    });
+    Seeds.forEach(
+        SEEDS,
+        random -> {
+          var world = new World(random, random.nextInt(1, 6), TOTAL);
+          world.shrinkDisksAndStopAMinority();
+          long before = world.quorumFreeBytes();
+          for (int tick = 0; tick < 300; tick++) {
+            for (Voter voter : world.running()) {
+              long keyBytes = random.nextLong(1L << random.nextInt(20, 30));
+              world.write(voter.budget.maybeDelete(keyBytes) ? 4 * keyBytes : 0);
+            }
+            world.tick();
+            assertThat(world.quorumFreeBytes()).isPositive();
+          }
+          assertThat(world.quorumFreeBytes()).as("deletions pass").isLessThan(before * 3 / 4);
+        });
   }
 
   private static final class Voter {
@@ -108,7 +117,9 @@ final class DiskSimulationTest {
     World(RandomGenerator random, int size, long keyBytes) {
       this.random = random;
       this.keyBytes = keyBytes;
-      members = new Membership(LongStream.rangeClosed(1, size).mapToObj(MemberId::new).toList(), List.of());
+      members =
+          new Membership(
+              LongStream.rangeClosed(1, size).mapToObj(MemberId::new).toList(), List.of());
       voters = members.voters().stream().map(Voter::new).toList();
       settle();
     }
@@ -125,7 +136,12 @@ final class DiskSimulationTest {
     }
 
     long quorumFreeBytes() {
-      return running().stream().map(voter -> voter.freeBytes).sorted().toList().reversed().get(members.quorum() - 1);
+      return running().stream()
+          .map(voter -> voter.freeBytes)
+          .sorted()
+          .toList()
+          .reversed()
+          .get(members.quorum() - 1);
     }
 
     void write(long bytes) {
