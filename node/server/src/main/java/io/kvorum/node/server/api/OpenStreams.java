@@ -21,10 +21,7 @@ public final class OpenStreams {
 
   /// @param lease null if the client opens the stream again by itself
   private record Stream(
-      EventExecutor eventLoop,
-      Consumer<Status> end,
-      boolean leaderRequired,
-      @Nullable Long lease) {
+      EventExecutor eventLoop, Consumer<Status> end, boolean leaderRequired, @Nullable Long lease) {
     void end(ApiError reason) {
       eventLoop.execute(() -> end.accept(reason.status()));
     }

@@ -157,8 +157,7 @@ public final class RunningMember implements Member {
 
   /// Handles the replica's events, on the Raft loop.
   private final class ReplicaListener implements ReplicaEvents {
-    private final HealthEscalation escalation =
-        new HealthEscalation(parts, listeners);
+    private final HealthEscalation escalation = new HealthEscalation(parts, listeners);
     private long leading;
     private MemberId leader = MemberId.NONE;
 

@@ -210,12 +210,13 @@ public final class TokenTable implements StateObserver {
   /// Drops expired tokens, and publishes the uses of the others.
   synchronized void sweep() {
     long now = nanoTime.getAsLong();
-    for (Entry entry : entries.values()) {
+    for (var all = entries.values().iterator(); all.hasNext(); ) {
+      Entry entry = all.next();
       if (entry.streams.get() > 0) {
         entry.usedNanos = now;
       }
       if (isExpired(entry, now)) {
-        entries.remove(entry.first.tokenDigest());
+        all.remove();
         published.remove(entry.sequence);
       } else if (entry.usedNanos != entry.publishedUseNanos
           && now - entry.publishedUseNanos >= ttlNanos / PUBLICATIONS_PER_TTL) {
