@@ -30,6 +30,7 @@ public final class DiskBudget {
   private final MemberId self;
   private final Map<MemberId, Report> reports = new TreeMap<>();
   private Disk cluster = Disk.PLENTY;
+  private long deletionBytes = cluster.deletionBytes();
   private boolean hearsQuorum;
   private boolean isOutOfRoom;
   private int voters = 1;
@@ -148,8 +149,8 @@ public final class DiskBudget {
     cluster = limiting(members);
   }
 
-  /// The cluster is short when a majority is, or when every quorum of running voters has one that
-  /// has used half of its margin. That one cannot step aside, and needs the rest for deletions.
+  /// The cluster is short when a majority is. A voter that every running quorum needs cannot step
+  /// aside, so it also limits the cluster, but only by the last eighth of its margin.
   private Disk limiting(Membership members) {
     var known = new ArrayList<Disk>();
     var running = new ArrayList<Disk>();
@@ -157,18 +158,21 @@ public final class DiskBudget {
       Disk disk = diskOf(voter);
       known.add(disk);
       if (isHeard(voter)) {
-        running.add(disk.plus(Math.min(disk.freeBytes(), disk.marginBytes() / 2)));
+        running.add(disk);
       }
     }
     hearsQuorum = running.size() >= members.quorum();
     if (!hearsQuorum) {
+      deletionBytes = Disk.PLENTY.deletionBytes();
       return Disk.PLENTY;
     }
     known.sort(Comparator.comparingLong(Disk::spareBytes));
     running.sort(Comparator.comparingLong(Disk::spareBytes).reversed());
     Disk ofMajority = known.get(members.quorum() - 1);
     Disk needed = running.get(members.quorum() - 1);
-    return needed.spareBytes() < ofMajority.spareBytes() ? needed : ofMajority;
+    deletionBytes = needed.deletionBytes();
+    Disk lenient = needed.plus(7 * Math.min(needed.freeBytes(), needed.marginBytes() / 8));
+    return lenient.spareBytes() < ofMajority.spareBytes() ? lenient : ofMajority;
   }
 
   private Disk diskOf(MemberId member) {
@@ -217,8 +221,8 @@ public final class DiskBudget {
   /// The size of the keys that this member may still have deleted. There is no limit if all keys
   /// fit, because none is deleted twice. Otherwise each voter has an equal share.
   public synchronized long deletableBytes() {
-    long share = Math.max(MIN_DELETION_BYTES, cluster.deletionBytes() / voters);
-    return allKeysBytes <= cluster.deletionBytes()
+    long share = Math.max(MIN_DELETION_BYTES, deletionBytes / voters);
+    return allKeysBytes <= deletionBytes
         ? Long.MAX_VALUE
         : Math.max(0, share - chargedBytes - earlierChargedBytes) / ROWS_PER_DELETION;
   }

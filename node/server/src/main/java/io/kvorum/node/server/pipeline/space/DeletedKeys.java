@@ -1,5 +1,6 @@
 package io.kvorum.node.server.pipeline.space;
 
+import io.kvorum.node.core.kv.read.TxnPath;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.read.KeyWalk;
@@ -33,8 +34,8 @@ final class DeletedKeys {
 
   private void add(Object request, ReadView view) {
     if (request instanceof Command.Txn txn) {
-      Stream.concat(txn.success().stream(), txn.failure().stream())
-          .forEach(each -> add(each, view));
+      // Otherwise a transaction that deletes nothing could use up the room of all others.
+      TxnPath.of(txn, view.present()).branch().forEach(each -> add(each, view));
     } else if (request instanceof Command.LeaseRevoke(long lease)) {
       var _ = view.allAttached(lease, this::count);
     } else if (request instanceof Command.DeleteRange delete && !delete.range().isEmpty()) {
