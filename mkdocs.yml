@@ -103,7 +103,8 @@ nav:
           - run/tls.md
           - run/users.md
           - Kubernetes permissions: run/permissions.md
-          - Ports and limits: run/security.md
+          - Securing members: run/security.md
+          - Limits and protections: run/limits.md
           - run/security-policy.md
       - Operate:
           - run/monitoring.md
@@ -155,6 +156,7 @@ nav:
           - develop/localkube.md
           - develop/fuzzing.md
           - develop/faults.md
+          - develop/ordinary-day.md
           - develop/benchmarks.md
           - develop/workloads.md
           - develop/etcd-weaknesses.md

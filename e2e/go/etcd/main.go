@@ -35,6 +35,8 @@ func main() {
 			runCommands()
 		} else if len(os.Args) > 1 && os.Args[1] == "leases" {
 			runLeases(os.Args[2:])
+		} else if len(os.Args) > 1 && os.Args[1] == "sessions" {
+			runSessions(os.Args[2:])
 		} else if len(os.Args) > 1 && os.Args[1] == "watches" {
 			runWatches(os.Args[2:])
 		} else if len(os.Args) > 1 && os.Args[1] == "faults" {

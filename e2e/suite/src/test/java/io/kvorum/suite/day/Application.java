@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// application would: it logs in, locks or watches again.
 public final class Application implements Closeable {
   private static final int OBJECTS = 10;
+  private static final int ROUNDS_PER_TTL = 6;
+  private static final String EXPIRED_TOKEN = "invalid auth token";
   private static final String VALUE = "v".repeat(2_000);
 
   public enum Habit {
@@ -26,7 +28,7 @@ public final class Application implements Closeable {
     BUSY,
     /// Only watches a key, so its connection is silent and its token expires.
     IDLE,
-    /// Only holds a lock.
+    /// Only holds a lock. It takes no second one, because many logins at once would be a fault.
     HOLDING
   }
 
@@ -47,6 +49,7 @@ public final class Application implements Closeable {
   private @Nullable Connection connection;
   private boolean locked;
   private boolean watching;
+  private boolean gaveUp;
 
   /// Where a new watch begins, or 0 before the first.
   private long nextRevision;
@@ -61,6 +64,10 @@ public final class Application implements Closeable {
     this.harms = harms;
   }
 
+  Duration roundPause() {
+    return plan.sessionTtl().dividedBy(ROUNDS_PER_TTL);
+  }
+
   private Habit habit() {
     return plan.habit();
   }
@@ -68,6 +75,9 @@ public final class Application implements Closeable {
   /// Does one round of work. Returns whether every call succeeded.
   public synchronized boolean work() {
     readNotices();
+    if (gaveUp) {
+      return true;
+    }
     try {
       Connection client = connected();
       if (habit() != Habit.IDLE) {
@@ -105,14 +115,16 @@ public final class Application implements Closeable {
       report(Harm.Kind.ENDED_WATCH, reason);
       watching = false;
     }
-    if (habit() == Habit.IDLE) {
-      // The Python clients would hide that a watch is rejected for its expired token.
+    // The Python clients would hide that an idle token has expired. Node's client opens no more
+    // watches after one was rejected.
+    if (habit() == Habit.IDLE || reason.contains(EXPIRED_TOKEN)) {
       close();
     }
   }
 
   private void loseSession(String reason) {
     report(Harm.Kind.LOST_SESSION, reason);
+    gaveUp = habit() == Habit.HOLDING;
     close();
   }
 
@@ -191,7 +203,7 @@ public final class Application implements Closeable {
   private void fail(IOException error) {
     String message = String.valueOf(error.getMessage());
     report(Harm.Kind.ERROR, message);
-    if (message.contains("invalid auth token")) {
+    if (message.contains(EXPIRED_TOKEN)) {
       // The Python clients log in only once.
       close();
     }

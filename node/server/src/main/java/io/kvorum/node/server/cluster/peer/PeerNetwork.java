@@ -7,6 +7,7 @@ import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.PeerSender;
 import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.core.replica.RequestIds;
+import io.kvorum.node.server.api.auth.TokenTable;
 import io.kvorum.node.server.api.lease.LeaseRequests;
 import io.kvorum.node.server.cluster.corruption.StateHashes;
 import io.kvorum.node.server.cluster.peer.PeerTransport.Self;
@@ -34,6 +35,10 @@ public final class PeerNetwork {
   private final PeerChannels channels;
   private final PeerTransport transport;
   private final LeaderClient leaderClient;
+
+  /// Has connections of its own, so that no lease renewal waits behind a page of tokens.
+  final LeaderClient tokenClient;
+
   private final Hooks hooks;
   private final Supplier<WitnessSearch> newSearch;
   private @Nullable WitnessSearch search;
@@ -71,6 +76,8 @@ public final class PeerNetwork {
     transport =
         new PeerTransport(
             self, raftStage, channels, counters, disks, hooks.onRemoved(), hooks.snapshotReaders());
+    tokenClient =
+        new LeaderClient(raftStage, transport, channels, config.timing().requestTimeoutMillis());
     leaderClient =
         new LeaderClient(raftStage, transport, channels, config.timing().requestTimeoutMillis());
   }
@@ -100,7 +107,8 @@ public final class PeerNetwork {
       LeaseRequests leases,
       RequestIds ids,
       SnapshotCalls snapshots,
-      StateHashes hashes) {
+      StateHashes hashes,
+      TokenTable tokens) {
     var peers =
         new PeerService(
             raft,
@@ -112,6 +120,7 @@ public final class PeerNetwork {
             ids,
             snapshots,
             hashes,
+            tokens,
             hooks.drain());
     service = peers;
     var self = new MemberId(raft.memberId());
@@ -166,6 +175,7 @@ public final class PeerNetwork {
         .execute(() -> {
           transport.close();
           leaderClient.close();
+          tokenClient.close();
         });
     port.stopListening();
   }
