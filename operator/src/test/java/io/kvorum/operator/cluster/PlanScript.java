@@ -366,7 +366,7 @@ final class PlanScript {
         number(line, "file", live),
         live,
         0,
-        0,
+        number(line, "fullDisk", 0),
         number(line, "quota", 100),
         number(cluster, "oldRevision", 0),
         line.containsKey("defragmented"));
@@ -384,7 +384,9 @@ final class PlanScript {
     @Nullable String volume = line.containsKey("noVolume") ? null : "v";
     if (line.containsKey("suspect")) {
       return new StoreMemberRecord(
-          learner ? MemberPhase.LEARNER : MemberPhase.UNREACHABLE,
+          learner
+              ? MemberPhase.LEARNER
+              : line.containsKey("fullDisk") ? MemberPhase.VOTER : MemberPhase.UNREACHABLE,
           url,
           memberId,
           volume,

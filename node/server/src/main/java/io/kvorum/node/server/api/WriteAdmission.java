@@ -2,7 +2,6 @@ package io.kvorum.node.server.api;
 
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.apply.Applied;
-import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.ArchiveCommand;
@@ -30,6 +29,7 @@ import io.kvorum.node.server.pipeline.scheduling.WriteScheduler;
 import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.Upload;
+import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.rpc.ApiError;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,6 +72,12 @@ public final class WriteAdmission implements StateObserver {
 
     /// The same for a write that counts this much against the quota.
     @Nullable ApiError rejection(long cost);
+
+    /// Whether the command deletes keys while the disk has no room to delete all.
+    boolean mustCharge(Command command);
+
+    /// Reads the keys that it deletes, and takes the room for them if there is enough.
+    boolean maybeCharge(Command command, ReadView view);
   }
 
   /// Where a write is. One thread at a time moves it on.
@@ -239,7 +245,7 @@ public final class WriteAdmission implements StateObserver {
         fail(rejection);
       } else if (DryRun.isNeeded(inner(command))) {
         measureOn(backend.slowReaders());
-      } else if (maybeEstimate(inner(command))) {
+      } else if (!space.mustCharge(inner(command)) && maybeEstimate(inner(command))) {
         enqueue();
       } else {
         measureOn(backend.diskReaders());
@@ -253,18 +259,26 @@ public final class WriteAdmission implements StateObserver {
       // Encoding makes two more copies, and every member parses the entry.
       if ((inner instanceof Command.Txn txn && TxnWork.of(txn).bytes() > fitting)
           || (inner instanceof Command.Put put && put.value().length() > fitting)) {
-        return ApiError.REQUEST_TOO_LARGE;
+        return recorded(ApiError.REQUEST_TOO_LARGE);
       }
       entry = CommandCodec.encode(ids.next(), command);
       if (requestBytesOf(inner, entry) > Math.min(maxRequestBytes, fitting)) {
-        return ApiError.REQUEST_TOO_LARGE;
+        return fitting < maxRequestBytes
+            ? recorded(ApiError.REQUEST_TOO_LARGE)
+            : ApiError.REQUEST_TOO_LARGE;
       }
       if (CommandCheck.storesLongKey(inner)) {
-        return ApiError.KEY_TOO_LONG;
+        return recorded(ApiError.KEY_TOO_LONG);
       }
       return entry.length > MAX_ADDITION_BYTES && backend.accounts().wouldGrow(inner)
-          ? ApiError.REQUEST_TOO_LARGE
+          ? recorded(ApiError.REQUEST_TOO_LARGE)
           : null;
+    }
+
+    /// Counts a rejection by another limit than `--max-request-bytes`, which etcd has too.
+    private ApiError recorded(ApiError error) {
+      Protection.REQUEST_SIZE.record(call.share(), error.text());
+      return error;
     }
 
     private boolean maybeEstimate(Command command) {
@@ -295,18 +309,27 @@ public final class WriteAdmission implements StateObserver {
       Command named = CommandCodec.decode(entry);
       Command command = inner(named);
       try (ReadView view = backend.retainView()) {
-        // Permissions are checked later. This only keeps unknown callers from causing work.
+        // Permissions are checked later. This only keeps callers from taking others' time or room.
+        boolean isCharged = space.mustCharge(command);
         ApiError rejection =
             named instanceof Command.OnBehalf(Identity user, _)
-                ? new ClientIdentity.Known(user).rejection(view.accounts(), Access::anyUser)
+                ? new ClientIdentity.Known(user)
+                    .rejection(
+                        view.accounts(),
+                        access -> isCharged ? access.command(command, view) : access.anyUser())
                 : null;
         if (rejection != null) {
           fail(rejection);
         } else if (DryRun.isTooMuchWork(command, view)) {
           fail(ApiError.TOO_MUCH_WORK);
+        } else if (isCharged && !space.maybeCharge(command, view)) {
+          fail(ApiError.DELETION_TOO_LARGE);
         } else {
           estimate(command, view);
-          reserve(Upload.COPIES * DryRun.responseBytes(backend, view, (Operation) command));
+          reserve(
+              command instanceof Operation operation
+                  ? Upload.COPIES * DryRun.responseBytes(backend, view, operation)
+                  : 0);
         }
       }
     }
@@ -331,7 +354,8 @@ public final class WriteAdmission implements StateObserver {
       switch (scheduler.offer(ticket())) {
         case STARTS -> proposeAll(List.of(this));
         case WAITS_IN_QUEUE -> {}
-        case WAITS_FOR_SPACE -> backend.counters().writesDelayed.increment();
+        case WAITS_FOR_SPACE ->
+            Protection.SPACE_WAIT.record(call.share(), "a write waits for space");
         case REJECTED -> answer(new Answer.TooManyRequests());
       }
     }

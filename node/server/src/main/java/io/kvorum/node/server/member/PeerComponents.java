@@ -60,6 +60,7 @@ final class PeerComponents {
             port,
             local.raft,
             local.backend.counters(),
+            storage.budget,
             new PeerNetwork.Hooks(removed, this::drainForPeer, snapshotSender::isReading));
     departure =
         new Departure(
@@ -78,7 +79,7 @@ final class PeerComponents {
             failed);
     tokenPoll =
         new TokenPoll(
-            local.raft, storage.views, network.leaderClient(), local.authentication.table());
+            local.raft, storage.views, network, local.authentication.table());
     hashes = new StateHashes(local.raftStage, storage.views);
     comparison =
         new StateComparison(

@@ -1,6 +1,7 @@
 package io.kvorum.node.server.cluster.peer;
 
 import io.grpc.ServerInterceptors;
+import io.kvorum.node.core.disk.DiskBudget;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.PeerSender;
@@ -34,6 +35,10 @@ public final class PeerNetwork {
   private final PeerChannels channels;
   private final PeerTransport transport;
   private final LeaderClient leaderClient;
+
+  /// Has connections of its own, so that no lease renewal waits behind a page of tokens.
+  final LeaderClient tokenClient;
+
   private final Hooks hooks;
   private final Supplier<WitnessSearch> newSearch;
   private @Nullable WitnessSearch search;
@@ -55,6 +60,7 @@ public final class PeerNetwork {
       PeerPort port,
       RaftStatus raft,
       MemberCounters counters,
+      DiskBudget disks,
       Hooks hooks) {
     this.raftStage = raftStage;
     this.port = port;
@@ -69,7 +75,9 @@ public final class PeerNetwork {
         () -> new WitnessSearch(toClientPorts, raft, () -> raftStage.post(Replica::witnessed));
     transport =
         new PeerTransport(
-            self, raftStage, channels, counters, hooks.onRemoved(), hooks.snapshotReaders());
+            self, raftStage, channels, counters, disks, hooks.onRemoved(), hooks.snapshotReaders());
+    tokenClient =
+        new LeaderClient(raftStage, transport, channels, config.timing().requestTimeoutMillis());
     leaderClient =
         new LeaderClient(raftStage, transport, channels, config.timing().requestTimeoutMillis());
   }
@@ -167,6 +175,7 @@ public final class PeerNetwork {
         .execute(() -> {
           transport.close();
           leaderClient.close();
+          tokenClient.close();
         });
     port.stopListening();
   }
