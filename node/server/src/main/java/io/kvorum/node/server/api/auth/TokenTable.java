@@ -217,8 +217,7 @@ public final class TokenTable implements StateObserver {
   /// Drops expired tokens, and publishes the uses of the others.
   synchronized void sweep() {
     long now = nanoTime.getAsLong();
-    for (var all = entries.values().iterator(); all.hasNext(); ) {
-      Entry entry = all.next();
+    for (Entry entry : entries.values()) {
       if (entry.streams.get() > 0) {
         entry.usedNanos = now;
       }
