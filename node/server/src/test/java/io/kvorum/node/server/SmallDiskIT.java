@@ -1,5 +1,6 @@
 package io.kvorum.node.server;
 
+import org.junit.jupiter.params.provider.CsvSource;
 import static io.kvorum.node.server.Calls.bytes;
 import static io.kvorum.node.server.Calls.delete;
 import static io.kvorum.node.server.Calls.errorOf;
@@ -140,9 +141,10 @@ final class SmallDiskIT {
     }
   }
 
-  @Test
-  void fullStore_canBeEmptiedAtOnce_andServesAgain() {
-    mount(1).leave(1_200);
+  @ParameterizedTest
+  @CsvSource({"4200M, 1200", "1G, 600"})
+  void fullStore_canBeEmptiedAtOnce_andServesAgain(String size, int freeMebibytes) {
+    mount(1, size).leave(freeMebibytes);
     try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
       int keys = 0;
