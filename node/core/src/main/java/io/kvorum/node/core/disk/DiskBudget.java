@@ -150,7 +150,7 @@ public final class DiskBudget {
   }
 
   /// The cluster is short when a majority is. A voter that every running quorum needs cannot step
-  /// aside, so it also limits the cluster, but only by the last eighth of its margin.
+  /// aside, so it also limits the cluster, but only by the last quarter of its margin.
   private Disk limiting(Membership members) {
     var known = new ArrayList<Disk>();
     var running = new ArrayList<Disk>();
@@ -171,7 +171,7 @@ public final class DiskBudget {
     Disk ofMajority = known.get(members.quorum() - 1);
     Disk needed = running.get(members.quorum() - 1);
     deletionBytes = needed.deletionBytes();
-    Disk lenient = needed.plus(7 * Math.min(needed.freeBytes(), needed.marginBytes() / 8));
+    Disk lenient = needed.plus(3 * Math.min(needed.freeBytes(), needed.flushBytes()));
     return lenient.spareBytes() < ofMajority.spareBytes() ? lenient : ofMajority;
   }
 

@@ -124,10 +124,12 @@ final class HealthTest {
   }
 
   @Test
-  void healthyMembers_neverProbe() {
+  void membersThatKnowEachOthersSpeed_doNotProbe() {
     third.writeMillis = 900;
     second.syncMillis = 90;
     third.syncMillis = 90;
+    assertStaysHealthy(third);
+    running.forEach(member -> member.probes.clear());
     assertStaysHealthy(third);
     assertThat(running).allMatch(member -> member.probes.isEmpty());
   }
