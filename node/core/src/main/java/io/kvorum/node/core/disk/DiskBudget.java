@@ -100,9 +100,9 @@ public final class DiskBudget {
     }
 
     /// What clients may store in a tick of 100 ms. A write takes space in the log and in the state,
-    /// and a report may be ten ticks old. Writes wait only on a short disk, until NOSPACE.
+    /// and shows in reports within 20 ticks. Writes wait only on a short disk, until NOSPACE.
     public long bytesPerTick(int members) {
-      return Math.ceilDiv(spareBytes() + 1, 20L * members);
+      return Math.ceilDiv(spareBytes() + 1, 40L * members);
     }
 
     /// The largest input of a RocksDB compaction. If all retained data fits, so does any output.

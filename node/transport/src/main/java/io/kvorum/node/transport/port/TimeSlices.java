@@ -17,8 +17,9 @@ public final class TimeSlices extends ChannelDuplexHandler {
   static final long SLICE_NANOS = 1_000_000;
 
   /// The size of the chunks passed on adapts to their cost. It shrinks while they are slow and
-  /// grows while they are fast, so that normal input is rarely split.
-  static final int MIN_CHUNK_BYTES = 256;
+  /// grows while they are fast, so that normal input is rarely split. Without enough CPU every
+  /// chunk is slow, and smaller ones would keep a client below a few calls a second.
+  static final int MIN_CHUNK_BYTES = 4 * 1024;
 
   private static final int MAX_CHUNK_BYTES = 64 * 1024;
 
@@ -26,7 +27,7 @@ public final class TimeSlices extends ChannelDuplexHandler {
   private final LoopRounds rounds;
   private final Supplier<Share> share;
   private final ArrayDeque<ByteBuf> waiting = new ArrayDeque<>();
-  private int chunkBytes = 4 * 1024;
+  private int chunkBytes = MIN_CHUNK_BYTES;
 
   /// Whether the next time slice is scheduled.
   private boolean resting;

@@ -53,8 +53,18 @@ final class TimeSlicesTest {
     }
     assertThat(longest)
         .isLessThanOrEqualTo(
-            TimeSlices.SLICE_NANOS + TimeSlices.MIN_CHUNK_BYTES * 4 * nanosPerByte);
+            TimeSlices.SLICE_NANOS + TimeSlices.MIN_CHUNK_BYTES * nanosPerByte);
     assertThat(connection.config().isAutoRead()).isTrue();
+  }
+
+  @Test
+  void starvedLoop_stillTakesAWholeRequestInEachSlice() {
+    EmbeddedChannel connection = connection(1_000_000);
+    for (int requests = 1; requests <= 10; requests++) {
+      var _ = connection.writeOneInbound(Unpooled.wrappedBuffer(new byte[2_000]));
+      loop.runScheduledPendingTasks();
+      assertThat(read).isEqualTo(2_000L * requests);
+    }
   }
 
   @Test
