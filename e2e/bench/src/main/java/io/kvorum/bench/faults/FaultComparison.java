@@ -1,10 +1,10 @@
 package io.kvorum.bench.faults;
 
-import java.lang.ProcessBuilder.Redirect;
 import io.kvorum.bench.cluster.BenchCluster;
 import io.kvorum.bench.cluster.SystemUnderTest;
 import io.kvorum.bench.faults.FaultTable.Result;
 import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

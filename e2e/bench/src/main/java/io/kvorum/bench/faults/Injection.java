@@ -37,7 +37,8 @@ final class Injection implements AutoCloseable {
       case ONE_WAY_LINK -> drop(others(victim).flatMap(other -> packets(other, victim, peer)));
       case BLOCKED_PEER_PORT -> drop(Stream.of("tcp dport " + cluster.peerPort(victim)));
       case LOSSY_LINK -> drop(links(victim, peer).map(match -> match + LOSS + 20));
-      case LARGE_PACKETS_LOST -> drop(links(victim, peer).map(match -> match + " ip length > 1400"));
+      case LARGE_PACKETS_LOST ->
+          drop(links(victim, peer).map(match -> match + " ip length > 1400"));
       case FAR_AWAY -> {
         delay(links(victim, peer));
         drop(links(victim, peer).map(match -> match + LOSS + 1));

@@ -1,6 +1,5 @@
 package io.kvorum.node.server;
 
-import org.junit.jupiter.params.provider.CsvSource;
 import static io.kvorum.node.server.Calls.bytes;
 import static io.kvorum.node.server.Calls.delete;
 import static io.kvorum.node.server.Calls.errorOf;
@@ -34,6 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Members on real file systems that another program has nearly filled. Values take 1 MB.

@@ -3,17 +3,15 @@ package io.kvorum.node.sim;
 import io.kvorum.node.core.health.Verdict.Step;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.replica.Replica;
-import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.sim.GrayFault.Rule;
 import io.kvorum.node.sim.ServiceClients.Mode;
-import java.util.Collections;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
 
 /// A run with one lasting [GrayFault]. It checks that clients leave a failing member in time, and
-/// stay with any other. Then the clients fall silent. The member must stay degraded
-/// until the fault ends, and recover afterwards. Only one that cannot read may count as stuck.
+/// stay with any other. Then the clients fall silent. The member must stay degraded until the fault
+/// ends, and recover afterwards. Only one that cannot read may count as stuck.
 final class GrayFailure {
   private static final int SECOND = 10 * Simulation.TICK;
   private static final int START_SECONDS = 8;
@@ -192,7 +190,8 @@ final class GrayFailure {
         fault);
     if (!fault.rule.drains()) {
       Step last = fault == GrayFault.SLOW_DISK ? Step.UNREADY : Step.TRANSFER_LEADERSHIP;
-      Invariant.check(last.isAtLeast(step), "a member that serves keeps its clients", process.verdict());
+      Invariant.check(
+          last.isAtLeast(step), "a member that serves keeps its clients", process.verdict());
     }
     if (fault.rule == Rule.STAYS_READY) {
       return;

@@ -1,10 +1,8 @@
 package io.kvorum.node.sim;
 
-import java.util.ArrayList;
-import java.util.function.Consumer;
-import io.kvorum.node.core.health.DrainAction;
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.fakes.SimulatedDisk;
+import io.kvorum.node.core.health.DrainAction;
 import io.kvorum.node.core.kv.apply.ApplyBounds;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.store.KvStore;
@@ -14,8 +12,10 @@ import io.kvorum.node.core.log.DiskFailedException;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.MemberRecord;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.kvorum.node.sim;
 
-import io.kvorum.node.core.health.DrainAction;
 import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.health.DrainAction;
 import io.kvorum.node.core.health.Readings;
 import io.kvorum.node.core.health.Report;
 import io.kvorum.node.core.health.Verdict;
@@ -332,8 +332,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
 
   private Readings readings(long due) {
     long late = simulation.schedule.now() - due;
-    return new Readings(
-        uptimeMillis(), late, logStage.syncMillis(), false);
+    return new Readings(uptimeMillis(), late, logStage.syncMillis(), false);
   }
 
   private long uptimeMillis() {

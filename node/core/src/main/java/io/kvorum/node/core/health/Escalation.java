@@ -56,8 +56,8 @@ final class Escalation {
     int relapses;
   }
 
-  /// Lasts from a failure's confirmation to its end. Clients come back until their load balancer has
-  /// dropped the member, so it has rounds, with pauses that double.
+  /// Lasts from a failure's confirmation to its end. Clients come back until their load balancer
+  /// has dropped the member, so it has rounds, with pauses that double.
   private static final class Drain {
     long failingSinceMillis;
     long roundDueMillis;
@@ -127,7 +127,8 @@ final class Escalation {
 
   private boolean failsNow() {
     return courses.entrySet().stream()
-        .anyMatch(each -> each.getKey().drains() && each.getValue().shownForMillis >= CONFIRM_MILLIS);
+        .anyMatch(
+            each -> each.getKey().drains() && each.getValue().shownForMillis >= CONFIRM_MILLIS);
   }
 
   private List<DrainAction> due(Drain running) {

@@ -1,6 +1,5 @@
 package io.kvorum.node.core.health;
 
-import java.util.function.ToLongFunction;
 import io.kvorum.node.core.health.Verdict.Step;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
@@ -10,6 +9,7 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /// One member's assessment of what its clients get, compared with the other voters' clients.
@@ -380,7 +380,8 @@ public final class Health {
   /// be about to stop the old leader.
   private List<MemberId> degradedMembers() {
     var degraded = new ArrayList<MemberId>();
-    boolean isNew = followedMillis > ago(RECENT_PERIODS) || inheritedMillis > ago(HAND_OVER_PERIODS);
+    boolean isNew =
+        followedMillis > ago(RECENT_PERIODS) || inheritedMillis > ago(HAND_OVER_PERIODS);
     boolean stays = leader.equals(self) && isNew && !blocksFollowers();
     if (escalation.step().isAtLeast(stays ? Step.UNREADY : Step.TRANSFER_LEADERSHIP)) {
       degraded.add(self);

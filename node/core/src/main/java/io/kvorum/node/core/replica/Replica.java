@@ -1,7 +1,5 @@
 package io.kvorum.node.core.replica;
 
-import io.kvorum.node.core.kv.model.Command.LeaseCheckpoint.Remaining;
-import java.util.Collections;
 import io.kvorum.node.core.health.Health;
 import io.kvorum.node.core.health.Readings;
 import io.kvorum.node.core.health.Report;
@@ -9,6 +7,7 @@ import io.kvorum.node.core.health.Verdict;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Command.LeaseCheckpoint.Remaining;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.Envelope;
 import io.kvorum.node.core.raft.Leadership;
@@ -27,6 +26,7 @@ import io.kvorum.node.core.replica.Proposals.Origin;
 import io.kvorum.node.core.replica.Proposals.Waiting;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

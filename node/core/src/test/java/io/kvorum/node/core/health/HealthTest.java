@@ -1,20 +1,16 @@
 package io.kvorum.node.core.health;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.core.health.Verdict.Step;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
-import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Stories with more than one event. The simulator has those with a single fault.
 final class HealthTest {
@@ -189,8 +185,8 @@ final class HealthTest {
   void lockCall_waitsWhileItsLeaseIsSureToLast(int ttlSeconds, int waitsSeconds) {
     third.applies = false;
     while (third.actions.stream()
-        .noneMatch(
-            action -> action instanceof DrainAction.EndLockCalls(long max) && max >= 1_000L * ttlSeconds)) {
+        .noneMatch(action ->
+            action instanceof DrainAction.EndLockCalls(long max) && max >= 1_000L * ttlSeconds)) {
       assertThat(now / 1_000).isLessThanOrEqualTo(waitsSeconds);
       passSecond();
     }

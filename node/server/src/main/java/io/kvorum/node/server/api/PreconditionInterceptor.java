@@ -40,9 +40,7 @@ public final class PreconditionInterceptor implements ServerInterceptor {
   private final BooleanSupplier isStuck;
 
   public PreconditionInterceptor(
-      RaftStatus raft,
-      LongSupplier leaderForLeases,
-      BooleanSupplier isStuck) {
+      RaftStatus raft, LongSupplier leaderForLeases, BooleanSupplier isStuck) {
     this.raft = raft;
     this.leaderForLeases = leaderForLeases;
     this.isStuck = isStuck;

@@ -1,15 +1,10 @@
 package io.kvorum.node.server.member;
 
-import io.kvorum.node.transport.logging.Protection;
-import io.kvorum.node.core.lease.Lessor;
 import io.kvorum.node.core.health.DrainAction;
 import io.kvorum.node.core.health.Evidence;
-import io.kvorum.node.core.health.Symptom;
 import io.kvorum.node.core.health.Verdict;
-import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.server.listener.ClientListeners;
-import io.kvorum.node.server.status.LocalStatus.Probe;
-import java.util.concurrent.TimeUnit;
+import io.kvorum.node.transport.logging.Protection;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,8 +44,7 @@ final class HealthEscalation {
     String why = verdict.evidence().map(Evidence::description).orElse("");
     switch (verdict.step()) {
       case HEALTHY -> LOG.info("this member no longer counts as degraded");
-      case TRANSFER_LEADERSHIP ->
-          LOG.warn("this member is degraded, but keeps serving: {}", why);
+      case TRANSFER_LEADERSHIP -> LOG.warn("this member is degraded, but keeps serving: {}", why);
       case UNREADY -> LOG.warn("this member is degraded, and is not ready: {}", why);
       case DRAIN -> LOG.warn("this member is degraded, and drains its clients: {}", why);
     }

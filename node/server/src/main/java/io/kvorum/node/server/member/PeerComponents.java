@@ -77,9 +77,7 @@ final class PeerComponents {
             local.raftStage,
             local.backend.counters(),
             failed);
-    tokenPoll =
-        new TokenPoll(
-            local.raft, storage.views, network, local.authentication.table());
+    tokenPoll = new TokenPoll(local.raft, storage.views, network, local.authentication.table());
     hashes = new StateHashes(local.raftStage, storage.views);
     comparison =
         new StateComparison(

@@ -1,8 +1,6 @@
 package io.kvorum.node.server.pipeline;
 
-import com.sun.management.OperatingSystemMXBean;
 import io.kvorum.node.core.health.Readings;
-import java.lang.management.ManagementFactory;
 
 /// Measures what a member's health is assessed by. The log stage times its own syncs, so a busy
 /// Raft loop does not add to them. The Raft loop reads the gauges, so it sees a sync that hangs.

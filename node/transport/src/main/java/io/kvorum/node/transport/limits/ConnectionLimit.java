@@ -60,7 +60,11 @@ public final class ConnectionLimit {
         open.decrementAndGet();
         Protection.CONNECTIONS.record(
             connection.remoteAddress(),
-            "the limit of " + most + " connections from " + whose + " is reached; raise ulimit -n or the memory limit");
+            "the limit of "
+                + most
+                + " connections from "
+                + whose
+                + " is reached; raise ulimit -n or the memory limit");
         ForcedClose.beforeRegistration(connection);
         return;
       }

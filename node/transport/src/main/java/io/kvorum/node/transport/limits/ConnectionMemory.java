@@ -1,6 +1,5 @@
 package io.kvorum.node.transport.limits;
 
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.kvorum.node.net.background.Timers;
@@ -10,6 +9,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufHolder;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.epoll.EpollSocketChannel;

@@ -52,8 +52,7 @@ final class TimeSlicesTest {
       longest = read > SENT_BYTES / 2 ? Math.max(longest, clock.get() - before) : 0;
     }
     assertThat(longest)
-        .isLessThanOrEqualTo(
-            TimeSlices.SLICE_NANOS + TimeSlices.MIN_CHUNK_BYTES * nanosPerByte);
+        .isLessThanOrEqualTo(TimeSlices.SLICE_NANOS + TimeSlices.MIN_CHUNK_BYTES * nanosPerByte);
     assertThat(connection.config().isAutoRead()).isTrue();
   }
 

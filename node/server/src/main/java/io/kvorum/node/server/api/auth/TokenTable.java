@@ -1,10 +1,5 @@
 package io.kvorum.node.server.api.auth;
 
-import io.kvorum.node.transport.logging.Protection;
-import java.util.stream.Collectors;
-import java.util.Comparator;
-import java.util.Collections;
-import java.util.List;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.kvorum.node.core.kv.apply.Applied;
@@ -17,14 +12,19 @@ import io.kvorum.node.proto.peer.TokenUse;
 import io.kvorum.node.proto.peer.TokenUses;
 import io.kvorum.node.server.api.auth.TokenProvider.Resolution;
 import io.kvorum.node.server.pipeline.StateObserver;
+import io.kvorum.node.transport.logging.Protection;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The tokens that a member knows, in memory only. A token expires when no member has seen it in

@@ -109,7 +109,8 @@ final class WaitingCalls {
     private long abandonedBytes;
 
     Running(MessageLite request, StreamObserver<?> client, Work work) {
-      this.bytes = memory.current().callBytes() + (long) Upload.COPIES * request.getSerializedSize();
+      this.bytes =
+          memory.current().callBytes() + (long) Upload.COPIES * request.getSerializedSize();
       this.client = client;
       this.work = work;
       this.thread =

@@ -1,6 +1,5 @@
 package io.kvorum.node.server.cluster.peer;
 
-import io.netty.channel.unix.IntegerUnixChannelOption;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NegotiationType;
 import io.grpc.netty.NettyChannelBuilder;
@@ -14,6 +13,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.channel.unix.IntegerUnixChannelOption;
 import java.net.URI;
 import java.util.Optional;
 import java.util.concurrent.Executor;

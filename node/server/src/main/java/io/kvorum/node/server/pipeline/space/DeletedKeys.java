@@ -1,10 +1,10 @@
 package io.kvorum.node.server.pipeline.space;
 
-import io.kvorum.node.core.kv.read.TxnPath;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.read.KeyWalk;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.kv.read.TxnPath;
 import java.util.stream.Stream;
 
 /// Adds up the keys that a command may delete, as [ReadView#liveKeyBytes] counts them.

@@ -48,13 +48,15 @@ final class DiskSimulationTest {
 
   @Test
   void shortVoter_limitsNoClient_whileAnotherRestarts() {
-    Seeds.forEach(SEEDS, random -> {
-      var world = new World(random, 3, MEBIBYTE);
-      world.voters.getFirst().freeBytes = random.nextLong(135, 500) * MEBIBYTE;
-      world.voters.getLast().runs = false;
-      world.settle();
-      assertThat(world.running()).allMatch(voter -> voter.budget.cluster().bytesPerTick(3) > 0);
-    });
+    Seeds.forEach(
+        SEEDS,
+        random -> {
+          var world = new World(random, 3, MEBIBYTE);
+          world.voters.getFirst().freeBytes = random.nextLong(135, 500) * MEBIBYTE;
+          world.voters.getLast().runs = false;
+          world.settle();
+          assertThat(world.running()).allMatch(voter -> voter.budget.cluster().bytesPerTick(3) > 0);
+        });
   }
 
   @Test
