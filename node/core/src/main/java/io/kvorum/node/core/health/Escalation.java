@@ -68,9 +68,6 @@ final class Escalation {
 
   Escalation(long tickMillis) {
     this.tickMillis = tickMillis;
-    for (Symptom symptom : Symptom.values()) {
-      courses.put(symptom, new Course());
-    }
   }
 
   /// Begins a tick. Then each symptom is observed or cleared, and [#act] ends the tick.
@@ -85,7 +82,7 @@ final class Escalation {
   /// @param finding null unless the symptom shows clearly
   /// @param lingers whether it still shows, if only weakly
   void observe(Symptom symptom, @Nullable Evidence finding, boolean lingers) {
-    Course course = courses.get(symptom);
+    Course course = courses.computeIfAbsent(symptom, _ -> new Course());
     course.shownForMillis = finding == null ? 0 : course.shownForMillis + tickMillis;
     if (course.evidence == null && course.shownForMillis >= CONFIRM_MILLIS) {
       course.relapses = nowMillis - course.seenMillis < RELAPSE_MILLIS ? course.relapses + 1 : 0;
@@ -100,7 +97,7 @@ final class Escalation {
 
   /// Ends a symptom at once, because the others need this member.
   void clear(Symptom symptom) {
-    Course course = courses.get(symptom);
+    Course course = courses.computeIfAbsent(symptom, _ -> new Course());
     course.evidence = null;
     course.shownForMillis = 0;
   }
