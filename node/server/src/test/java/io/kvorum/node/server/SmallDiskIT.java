@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Members on real file systems that another program has nearly filled. Values take 1 MB.
@@ -82,8 +83,7 @@ final class SmallDiskIT {
       Volume volume = volumes.get((int) full.id - 1);
       awaitReserve(volume, 3);
       volume.leave(0);
-      Await.until(
-          "it steps aside", LocalCluster.BOUND, () -> isOutOfRoom(full) && !full.leads());
+      Await.until("it steps aside", LocalCluster.BOUND, () -> isOutOfRoom(full) && !full.leads());
 
       for (int key = 0; key < 100; key++) {
         assertThat(write(other, key)).isEqualTo("OK");
@@ -96,7 +96,9 @@ final class SmallDiskIT {
       Await.until("it says why", LocalCluster.BOUND, () -> isOutOfRoom(full));
 
       // Now the quorum needs it.
-      cluster.nodes().stream().filter(n -> n != full && n != other).forEach(LocalCluster.Node::stop);
+      cluster.nodes().stream()
+          .filter(n -> n != full && n != other)
+          .forEach(LocalCluster.Node::stop);
       volume.free();
       Await.until("it serves", LocalCluster.BOUND, () -> write(full, 0).equals("OK"));
       assertThat(range(full, "k99").getKvsCount()).isOne();
@@ -139,9 +141,10 @@ final class SmallDiskIT {
     }
   }
 
-  @Test
-  void fullStore_canBeEmptiedAtOnce_andServesAgain() {
-    mount(1).leave(1_200);
+  @ParameterizedTest
+  @CsvSource({"4200M, 1200", "1G, 600"})
+  void fullStore_canBeEmptiedAtOnce_andServesAgain(String size, int freeMebibytes) {
+    mount(1, size).leave(freeMebibytes);
     try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
       int keys = 0;

@@ -56,8 +56,8 @@ final class Escalation {
     int relapses;
   }
 
-  /// Lasts from a failure's confirmation to its end. Clients come back until their load balancer has
-  /// dropped the member, so it has rounds, with pauses that double.
+  /// Lasts from a failure's confirmation to its end. Clients come back until their load balancer
+  /// has dropped the member, so it has rounds, with pauses that double.
   private static final class Drain {
     long failingSinceMillis;
     long roundDueMillis;
@@ -68,9 +68,6 @@ final class Escalation {
 
   Escalation(long tickMillis) {
     this.tickMillis = tickMillis;
-    for (Symptom symptom : Symptom.values()) {
-      courses.put(symptom, new Course());
-    }
   }
 
   /// Begins a tick. Then each symptom is observed or cleared, and [#act] ends the tick.
@@ -85,7 +82,7 @@ final class Escalation {
   /// @param finding null unless the symptom shows clearly
   /// @param lingers whether it still shows, if only weakly
   void observe(Symptom symptom, @Nullable Evidence finding, boolean lingers) {
-    Course course = courses.get(symptom);
+    Course course = courses.computeIfAbsent(symptom, _ -> new Course());
     course.shownForMillis = finding == null ? 0 : course.shownForMillis + tickMillis;
     if (course.evidence == null && course.shownForMillis >= CONFIRM_MILLIS) {
       course.relapses = nowMillis - course.seenMillis < RELAPSE_MILLIS ? course.relapses + 1 : 0;
@@ -100,7 +97,7 @@ final class Escalation {
 
   /// Ends a symptom at once, because the others need this member.
   void clear(Symptom symptom) {
-    Course course = courses.get(symptom);
+    Course course = courses.computeIfAbsent(symptom, _ -> new Course());
     course.evidence = null;
     course.shownForMillis = 0;
   }
@@ -127,7 +124,8 @@ final class Escalation {
 
   private boolean failsNow() {
     return courses.entrySet().stream()
-        .anyMatch(each -> each.getKey().drains() && each.getValue().shownForMillis >= CONFIRM_MILLIS);
+        .anyMatch(
+            each -> each.getKey().drains() && each.getValue().shownForMillis >= CONFIRM_MILLIS);
   }
 
   private List<DrainAction> due(Drain running) {

@@ -1,26 +1,22 @@
 package io.kvorum.node.core.health;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.core.health.Verdict.Step;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
-import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Stories with more than one event. The simulator has those with a single fault.
 final class HealthTest {
   private static final int TICK_MILLIS = 100;
 
-  private final Member leader = new Member(1);
+  private Member leader = new Member(1);
   private final Member second = new Member(2);
   private final Member third = new Member(3);
   private final List<Member> running = new ArrayList<>(List.of(leader, second, third));
@@ -34,6 +30,7 @@ final class HealthTest {
     boolean started = true;
     boolean applies = true;
     boolean outOfRoom;
+    boolean handsOver;
     long applied;
     long syncMillis = 2;
     long lateMillis;
@@ -103,6 +100,19 @@ final class HealthTest {
   }
 
   @Test
+  void slownessThatComesWithTheLeadership_movesItOnce() {
+    int changes = 0;
+    for (int passed = 0; passed < 900; passed++) {
+      running.forEach(member -> member.lateMillis = member == leader ? 85 : 10);
+      passSecond();
+      if (leader.handsOver) {
+        leader = running.get(++changes % running.size());
+      }
+    }
+    assertThat(changes).isOne();
+  }
+
+  @Test
   void failingMember_isDrainedToASlowPeer() {
     second.lateMillis = 90;
     secondsUntil(second, Step.TRANSFER_LEADERSHIP);
@@ -110,8 +120,12 @@ final class HealthTest {
   }
 
   @Test
-  void healthyMembers_neverProbe() {
+  void membersThatKnowEachOthersSpeed_doNotProbe() {
     third.writeMillis = 900;
+    second.syncMillis = 90;
+    third.syncMillis = 90;
+    assertStaysHealthy(third);
+    running.forEach(member -> member.probes.clear());
     assertStaysHealthy(third);
     assertThat(running).allMatch(member -> member.probes.isEmpty());
   }
@@ -124,7 +138,7 @@ final class HealthTest {
     third.writeBytes = 0;
     assertThat(secondsUntil(third, Step.DRAIN)).isLessThan(12);
     assertThat(secondsUntil(third, Step.HEALTHY)).as("without clients").isEqualTo(1_000);
-    assertThat(third.probes).containsOnly(2_000);
+    running.forEach(member -> assertThat(member.probes).containsOnly(2_000));
   }
 
   @Test
@@ -171,8 +185,8 @@ final class HealthTest {
   void lockCall_waitsWhileItsLeaseIsSureToLast(int ttlSeconds, int waitsSeconds) {
     third.applies = false;
     while (third.actions.stream()
-        .noneMatch(
-            action -> action instanceof DrainAction.EndLockCalls(long max) && max >= 1_000L * ttlSeconds)) {
+        .noneMatch(action ->
+            action instanceof DrainAction.EndLockCalls(long max) && max >= 1_000L * ttlSeconds)) {
       assertThat(now / 1_000).isLessThanOrEqualTo(waitsSeconds);
       passSecond();
     }
@@ -324,6 +338,7 @@ final class HealthTest {
                 member.writeMillis,
                 member.writeBytes));
     member.verdict = outcome.verdict();
+    member.handsOver = outcome.degraded().contains(member.id);
     member.actions.addAll(outcome.actions());
     if (outcome.probeBytes().isPresent()) {
       member.probes.add(outcome.probeBytes().getAsInt());

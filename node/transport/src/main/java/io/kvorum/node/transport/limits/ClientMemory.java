@@ -143,6 +143,7 @@ public final class ClientMemory {
   public void open(Channel channel) {
     var connection = new ConnectionMemory(this, channel);
     channel.attr(ConnectionMemory.OF_CHANNEL).set(connection);
+    channel.pipeline().addFirst(connection.new Input());
     synchronized (this) {
       connections.add(connection);
     }
@@ -497,7 +498,7 @@ public final class ClientMemory {
   private void close(ConnectionMemory connection, Protection protection, String why) {
     protection.record(
         connection.share(),
-        "its connection is closed: it holds %d KiB of the pool's %d MiB, and %s"
+        "its connection is closed: it holds %d KiB of the pool's %d MiB, and %s; fix that client or raise the memory limit"
             .formatted(
                 (connection.reportedKept + connection.inTransit()) >> 10, capacity >> 20, why));
     forget(connection);

@@ -9,6 +9,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufHolder;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.epoll.EpollSocketChannel;
@@ -119,6 +120,17 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   Object sender() {
     Share now = share;
     return now.isProven() ? now.owner() : unproven.owner();
+  }
+
+  /// Counts the bytes that arrive, whatever their protocol.
+  final class Input extends ChannelInboundHandlerAdapter {
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+      if (message instanceof ByteBuf buffer) {
+        received(buffer.readableBytes());
+      }
+      ctx.fireChannelRead(message);
+    }
   }
 
   /// Counts input for the [HeapBreaker]. Closes the connection if its sender is blocked.

@@ -4,6 +4,7 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.read.KeyWalk;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.kv.read.TxnPath;
 import java.util.stream.Stream;
 
 /// Adds up the keys that a command may delete, as [ReadView#liveKeyBytes] counts them.
@@ -26,13 +27,15 @@ final class DeletedKeys {
 
   static boolean mayDelete(Object request) {
     return request instanceof Command.Txn txn
-        ? Stream.concat(txn.success().stream(), txn.failure().stream()).anyMatch(DeletedKeys::mayDelete)
+        ? Stream.concat(txn.success().stream(), txn.failure().stream())
+            .anyMatch(DeletedKeys::mayDelete)
         : request instanceof Command.DeleteRange || request instanceof Command.LeaseRevoke;
   }
 
   private void add(Object request, ReadView view) {
     if (request instanceof Command.Txn txn) {
-      Stream.concat(txn.success().stream(), txn.failure().stream()).forEach(each -> add(each, view));
+      // Otherwise a transaction that deletes nothing could use up the room of all others.
+      TxnPath.of(txn, view.present()).branch().forEach(each -> add(each, view));
     } else if (request instanceof Command.LeaseRevoke(long lease)) {
       var _ = view.allAttached(lease, this::count);
     } else if (request instanceof Command.DeleteRange delete && !delete.range().isEmpty()) {
