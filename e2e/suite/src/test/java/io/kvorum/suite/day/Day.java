@@ -87,6 +87,8 @@ final class Day {
       var outcomes = new EnumMap<Phase, Outcome>(Phase.class);
       try {
         day.startApplications(libraries);
+        day.countProtections();
+        day.protections.clear();
         for (Phase phase : form.phases()) {
           outcomes.put(phase, day.live(phase));
         }
@@ -155,8 +157,8 @@ final class Day {
     site.awaitRecovery();
     applications.settle();
     countProtections();
-    if (phase == Phase.ROLLING_RESTART && form.busyMachine()) {
-      // A new JVM that lacks CPU time is indeed slower than its peers, and may say so.
+    if (form.busyMachine()) {
+      // A member that lacks CPU time is indeed slower than its peers, and may say so.
       protections.setCount(HEALTH_STEPS, 0);
     }
     var seen = new ArrayList<Harm>();

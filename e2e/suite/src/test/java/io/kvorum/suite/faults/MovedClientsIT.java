@@ -31,8 +31,10 @@ final class MovedClientsIT {
     void make(FaultyCluster cluster, LoadBalancer balancer, List<MemberProcess> members);
   }
 
-  /// The second stop sends the clients to the member that has just restarted.
+  /// The second stop sends the clients to the member that has just restarted. It is nightly,
+  /// because other tests would take the CPU time that sessions of 10 s need.
   @Test
+  @Tag("nightly")
   void rollingRestart() throws IOException {
     assertNothingIsLost(
         10,

@@ -332,7 +332,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
 
   private Readings readings(long due) {
     long late = simulation.schedule.now() - due;
-    return new Readings(uptimeMillis(), late, logStage.syncMillis(), false);
+    return new Readings(uptimeMillis(), late, logStage.syncMillis(), 0, false);
   }
 
   private long uptimeMillis() {

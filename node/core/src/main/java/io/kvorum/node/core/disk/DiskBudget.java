@@ -4,6 +4,7 @@ import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -40,9 +41,14 @@ public final class DiskBudget {
   private long allKeysBytes;
 
   /// The charges for deletions in this period of [#REPORT_NANOS], and in the one before.
-  private long chargedBytes;
+  private Charges charges = new Charges();
 
-  private long earlierChargedBytes;
+  private Charges earlierCharges = new Charges();
+
+  private static final class Charges {
+    final Map<Object, Long> byOwner = new HashMap<>();
+    long bytes;
+  }
 
   private record Report(Disk disk, long nanos) {}
 
@@ -100,7 +106,7 @@ public final class DiskBudget {
     }
 
     /// What clients may store in a tick of 100 ms. A write takes space in the log and in the state,
-    /// and shows in reports within 20 ticks. Writes wait only on a short disk, until NOSPACE.
+    /// and shows in reports within 20 ticks. It is positive unless the disk is short.
     public long bytesPerTick(int members) {
       return Math.ceilDiv(spareBytes() + 1, 40L * members);
     }
@@ -137,8 +143,8 @@ public final class DiskBudget {
   /// @param keyBytes the size of the current keys, without their values
   public synchronized void measured(Disk disk, long keyBytes, Membership members, long nanos) {
     if (nanos / REPORT_NANOS != nowNanos / REPORT_NANOS) {
-      earlierChargedBytes = chargedBytes;
-      chargedBytes = 0;
+      earlierCharges = charges;
+      charges = new Charges();
     }
     nowNanos = nanos;
     allKeysBytes = ROWS_PER_DELETION * keyBytes;
@@ -218,20 +224,27 @@ public final class DiskBudget {
     return isHeard(voter) && diskOf(voter).freeBytes() >= diskOf(voter).floorBytes();
   }
 
-  /// The size of the keys that this member may still have deleted. There is no limit if all keys
-  /// fit, because none is deleted twice. Otherwise each voter has an equal share.
-  public synchronized long deletableBytes() {
+  /// The size of the keys that a tenant, a user or the lessor may still have deleted. There is no
+  /// limit if all keys fit, because none is deleted twice. Otherwise each voter has an equal share,
+  /// and each owner leaves a quarter of what it finds to the others.
+  public synchronized long deletableBytes(Object owner) {
     long share = Math.max(MIN_DELETION_BYTES, deletionBytes / voters);
+    long left = share - charges.bytes - earlierCharges.bytes;
+    long own =
+        charges.byOwner.getOrDefault(owner, 0L) + earlierCharges.byOwner.getOrDefault(owner, 0L);
     return allKeysBytes <= deletionBytes
         ? Long.MAX_VALUE
-        : Math.max(0, share - chargedBytes - earlierChargedBytes) / ROWS_PER_DELETION;
+        : Math.max(0, left - (left + own) / 4) / ROWS_PER_DELETION;
   }
 
   /// Charges a deletion or a revocation until the reports show it. Returns false if it does not
   /// fit.
-  public synchronized boolean maybeDelete(long keyBytes) {
-    boolean fits = keyBytes <= deletableBytes();
-    chargedBytes += fits ? ROWS_PER_DELETION * keyBytes : 0;
+  public synchronized boolean maybeDelete(Object owner, long keyBytes) {
+    boolean fits = keyBytes <= deletableBytes(owner);
+    if (fits) {
+      charges.bytes += ROWS_PER_DELETION * keyBytes;
+      charges.byOwner.merge(owner, ROWS_PER_DELETION * keyBytes, Long::sum);
+    }
     return fits;
   }
 }

@@ -53,12 +53,13 @@ public final class Health {
   private final Escalation escalation;
   private final Waits waits = new Waits();
   private final Window delays = new Window();
+  private final Window inputs = new Window();
   private final Window syncs = new Window();
 
   /// The other voters.
   private final Map<MemberId, Link> links = new TreeMap<>();
 
-  private Readings readings = new Readings(0, 0, 0, false);
+  private Readings readings = new Readings(0, 0, 0, 0, false);
   private MemberId leader = MemberId.NONE;
   private int quorum;
   private long applied;
@@ -191,6 +192,7 @@ public final class Health {
     long committed = Math.max(situation.committed(), highest(Report::applied));
     waits.tick(nowMillis, situation.started() ? committed : 0, applied);
     delays.add(Math.max(readings.lateMillis(), readings.syncMillis()));
+    inputs.add(readings.lateMillis() < FLOOR_MILLIS ? 0 : readings.inputMillis());
     if (endsPeriod) {
       periodBeganMillis = nowMillis;
       // A busy member lags for moments, and a late one takes longer for everything.
@@ -198,6 +200,7 @@ public final class Health {
       syncs.add(readings.syncMillis() - RATIO * readings.lateMillis());
       delays.endPeriod();
       syncs.endPeriod();
+      inputs.endPeriod();
     }
   }
 
@@ -220,7 +223,10 @@ public final class Health {
     boolean wanted =
         waiting
             || (endsPeriod
-                && (count(FRESH_PERIODS, peer -> peer.waiting() >= periodMillis) > 0
+                && (count(
+                            FRESH_PERIODS,
+                            peer -> peer.waiting() >= periodMillis && !peer.outOfRoom())
+                        > 0
                     || fasterPeers(readings.syncMillis(), RATIO / 2) >= quorum));
     return wanted && !isCutOff() && waits.maybeBeginProbe()
         ? OptionalInt.of(Math.clamp(highest(Report::writeBytes), writeBytes, MAX_PROBE_BYTES))
@@ -228,7 +234,7 @@ public final class Health {
   }
 
   private long waitingMillis() {
-    return Math.max(waits.lagMillis(), waits.probeMillis());
+    return inputs.upperQuartile() + Math.max(waits.lagMillis(), waits.probeMillis());
   }
 
   /// How long this member has not heard a leader, or its leader has missed its reports.
@@ -313,7 +319,8 @@ public final class Health {
 
   /// Whether this member leads, and a majority's calls fail.
   private boolean blocksFollowers() {
-    return leader.equals(self) && count(FRESH_PERIODS, this::fails) >= quorum;
+    return leader.equals(self)
+        && count(FRESH_PERIODS, peer -> fails(peer) && !peer.outOfRoom()) >= quorum;
   }
 
   /// Counts the healthy peers whose delay is this many times shorter. Of two members that hang,
@@ -330,7 +337,7 @@ public final class Health {
   }
 
   private boolean fails(Report peer) {
-    return hasFailed(peer.waiting());
+    return peer.outOfRoom() || hasFailed(peer.waiting());
   }
 
   private boolean serves(Report peer) {
@@ -368,7 +375,8 @@ public final class Health {
               cutOffMillis(),
               applied,
               delays.upperQuartile(),
-              readings.outOfRoom() ? FAILED_PERIODS * periodMillis : waitingMillis(),
+              waitingMillis(),
+              readings.outOfRoom(),
               waits.isProbedSince(ago(FRESH_PERIODS)),
               writeBytes,
               link.echo(nowMillis)));

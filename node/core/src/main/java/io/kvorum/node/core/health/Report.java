@@ -8,7 +8,7 @@ package io.kvorum.node.core.health;
 /// @param applied its applied index
 /// @param delay its longest delay, in its worse periods
 /// @param waiting how long its calls wait now
-/// @param probed whether a probe has just measured that
+/// @param probed whether a probe has just measured that wait
 /// @param writeBytes the size of its writes that have waited, for the probes of all
 public record Report(
     Verdict.Step step,
@@ -17,6 +17,7 @@ public record Report(
     long applied,
     long delay,
     long waiting,
+    boolean outOfRoom,
     boolean probed,
     int writeBytes,
     Echo echo) {

@@ -34,6 +34,7 @@ final class HealthTest {
     long applied;
     long syncMillis = 2;
     long lateMillis;
+    long inputMillis;
     long writeMillis;
     long writeBytes;
     long probeMillis;
@@ -97,6 +98,15 @@ final class HealthTest {
     third.syncMillis = 90;
     assertThat(secondsUntil(third, Step.UNREADY)).isEqualTo(1_000);
     assertThat(third.verdict.evidence().orElseThrow().description()).endsWith("check its CPU");
+  }
+
+  @Test
+  void starvedMember_isDrainedOnlyIfRequestsWaitUntilTheyFail() {
+    third.lateMillis = 400;
+    third.inputMillis = 3_000;
+    assertThat(secondsUntil(third, Step.UNREADY)).isEqualTo(1_000);
+    third.inputMillis = 6_000;
+    assertThat(secondsUntil(third, Step.DRAIN)).isLessThan(12);
   }
 
   @Test
@@ -164,6 +174,7 @@ final class HealthTest {
     second.outOfRoom = true;
     assertThat(secondsUntil(third, Step.HEALTHY)).isLessThan(3);
     assertStaysHealthy(second);
+    assertStaysHealthy(leader);
   }
 
   @Test
@@ -327,7 +338,8 @@ final class HealthTest {
     }
     Health.Outcome outcome =
         member.health.tick(
-            new Readings(now, member.lateMillis, member.syncMillis, member.outOfRoom),
+            new Readings(
+                now, member.lateMillis, member.syncMillis, member.inputMillis, member.outOfRoom),
             new Health.Situation(
                 membership,
                 leader.id,

@@ -77,7 +77,7 @@ public final class WriteAdmission implements StateObserver {
     boolean mustCharge(Command command);
 
     /// Reads the keys that it deletes, and takes the room for them if there is enough.
-    boolean maybeCharge(Command command, ReadView view);
+    boolean maybeCharge(Object owner, Command command, ReadView view);
   }
 
   /// Where a write is. One thread at a time moves it on.
@@ -322,7 +322,7 @@ public final class WriteAdmission implements StateObserver {
           fail(rejection);
         } else if (DryRun.isTooMuchWork(command, view)) {
           fail(ApiError.TOO_MUCH_WORK);
-        } else if (isCharged && !space.maybeCharge(command, view)) {
+        } else if (isCharged && !space.maybeCharge(group(), command, view)) {
           fail(ApiError.DELETION_TOO_LARGE);
         } else {
           estimate(command, view);

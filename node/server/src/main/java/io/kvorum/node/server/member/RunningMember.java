@@ -144,7 +144,7 @@ public final class RunningMember implements Member {
           .start(() -> {
             try {
               // Some clients never log in again after their token was rejected.
-              var _ = peers.tokenPoll.read(new MemberId(local.raft.leaderId())).join();
+              peers.tokenPoll.catchUp();
               if (!stopping.get()) {
                 parts.serve(listeners);
               }

@@ -1,6 +1,8 @@
 package io.kvorum.node.server.pipeline;
 
 import io.kvorum.node.core.health.Readings;
+import io.kvorum.node.transport.port.LoopRounds;
+import io.kvorum.node.transport.port.TimeSlices;
 
 /// Measures what a member's health is assessed by. The log stage times its own syncs, so a busy
 /// Raft loop does not add to them. The Raft loop reads the gauges, so it sees a sync that hangs.
@@ -11,6 +13,7 @@ public final class Gauges {
 
   private static final long START_NANOS = System.nanoTime();
 
+  private long cpuNanos;
   private boolean writing;
   private long beganMillis;
   private long batchBytes;
@@ -51,7 +54,17 @@ public final class Gauges {
   /// The readings for a tick that was due at this time.
   synchronized Readings read(long dueMillis) {
     long now = nowMillis();
+    long lateMillis = Math.max(0, now - dueMillis);
+    long before = cpuNanos;
+    cpuNanos = LoopRounds.threadCpuNanos();
+    long inputMillis = TimeSlices.takeLongestWaitNanos() / 1_000_000;
+    // A flood makes input wait too, but keeps the loop on the CPU.
+    boolean lacksCpu = 2 * (cpuNanos - before) < lateMillis * 1_000_000;
     return new Readings(
-        now, Math.max(0, now - dueMillis), Math.max(lastSyncMillis, runningMillis()), outOfRoom);
+        now,
+        lateMillis,
+        Math.max(lastSyncMillis, runningMillis()),
+        lacksCpu ? inputMillis : 0,
+        outOfRoom);
   }
 }

@@ -65,7 +65,7 @@ final class WriteAdmissionTest {
     }
 
     @Override
-    public boolean maybeCharge(Command command, ReadView view) {
+    public boolean maybeCharge(Object owner, Command command, ReadView view) {
       return true;
     }
 

@@ -6,6 +6,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import java.util.ArrayDeque;
+import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -23,6 +24,8 @@ public final class TimeSlices extends ChannelDuplexHandler {
 
   private static final int MAX_CHUNK_BYTES = 64 * 1024;
 
+  private static final LongAccumulator LONGEST_WAIT = new LongAccumulator(Math::max, 0);
+
   private final LongSupplier nanos;
   private final LoopRounds rounds;
   private final Supplier<Share> share;
@@ -31,6 +34,11 @@ public final class TimeSlices extends ChannelDuplexHandler {
 
   /// Whether the next time slice is scheduled.
   private boolean resting;
+
+  /// When reading paused, and how long the pause before it lasted.
+  private long pausedNanos;
+
+  private long lastPauseNanos;
 
   TimeSlices(LongSupplier nanos, LoopRounds rounds, Supplier<Share> share) {
     this.share = share;
@@ -52,6 +60,11 @@ public final class TimeSlices extends ChannelDuplexHandler {
     return new TimeSlices(System::nanoTime, rounds, ConnectionMemory.of(ctx.channel())::share);
   }
 
+  /// The longest that any connection's input has waited for a time slice, since the last call.
+  public static long takeLongestWaitNanos() {
+    return LONGEST_WAIT.getThenReset();
+  }
+
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     waiting.add((ByteBuf) message);
@@ -62,6 +75,11 @@ public final class TimeSlices extends ChannelDuplexHandler {
       rest(ctx);
     } else {
       runSlice(ctx);
+    }
+    if (resting) {
+      pausedNanos = nanos.getAsLong();
+    } else {
+      lastPauseNanos = 0;
     }
   }
 
@@ -104,7 +122,11 @@ public final class TimeSlices extends ChannelDuplexHandler {
     }
     runSlice(ctx);
     ctx.fireChannelReadComplete();
+    // This input arrived during the last pause.
+    long pauseNanos = nanos.getAsLong() - pausedNanos;
+    LONGEST_WAIT.accumulate(lastPauseNanos + pauseNanos);
     if (!resting) {
+      lastPauseNanos = pauseNanos;
       ctx.channel().config().setAutoRead(true);
     }
   }

@@ -16,15 +16,15 @@ import io.kvorum.node.transport.logging.Protection;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.Duration;
-import java.util.Collections;
+import java.util.ArrayDeque;
 import java.util.Comparator;
-import java.util.List;
+import java.util.HashMap;
 import java.util.Map;
+import java.util.PriorityQueue;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The tokens that a member knows, in memory only. A token expires when no member has seen it in
@@ -233,17 +233,25 @@ public final class TokenTable implements StateObserver {
     }
   }
 
-  /// Ends the least recently used tenth of the tokens of the user that has the most.
+  /// Shrinks the table to nine tenths. The user with the most loses its least recently used token,
+  /// again and again.
   private void evict(long now) {
-    var byUser = entries.values().stream().collect(Collectors.groupingBy(e -> e.first.user()));
-    List<Entry> most = Collections.max(byUser.values(), Comparator.comparingInt(List::size));
-    Protection.TOKENS.record(most.getFirst().first.user(), "its oldest tokens end");
+    var byUser = new HashMap<String, ArrayDeque<Entry>>();
     // Calls go on meanwhile, and must not change the order.
-    most.stream()
+    entries.values().stream()
         .map(each -> Map.entry(Math.max(each.usedNanos - now, each.appliedNanos - now), each))
         .sorted(Map.Entry.comparingByKey())
-        .limit(Math.ceilDiv(most.size(), 10))
-        .forEach(oldest -> remove(oldest.getValue()));
+        .map(Map.Entry::getValue)
+        .forEach(
+            each -> byUser.computeIfAbsent(each.first.user(), _ -> new ArrayDeque<>()).add(each));
+    var users = new PriorityQueue<ArrayDeque<Entry>>(Comparator.comparingInt(all -> -all.size()));
+    users.addAll(byUser.values());
+    Protection.TOKENS.record(users.element().element().first.user(), "its oldest tokens end");
+    while (entries.size() > MAX_TOKENS / 10 * 9) {
+      ArrayDeque<Entry> most = users.remove();
+      remove(most.remove());
+      users.add(most);
+    }
   }
 
   private void remove(Entry entry) {

@@ -158,6 +158,7 @@ final class PeerCodec {
         .setApplied(report.applied())
         .setDelay(report.delay())
         .setWaiting(report.waiting())
+        .setOutOfRoom(report.outOfRoom())
         .setProbed(report.probed())
         .setWriteBytes(report.writeBytes())
         .setSession(echo.sent().session())
@@ -176,6 +177,7 @@ final class PeerCodec {
         report.getApplied(),
         report.getDelay(),
         report.getWaiting(),
+        report.getOutOfRoom(),
         report.getProbed(),
         report.getWriteBytes(),
         new Report.Echo(

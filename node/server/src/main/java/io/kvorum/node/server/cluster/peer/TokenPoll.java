@@ -7,6 +7,7 @@ import io.kvorum.node.server.status.RaftStatus;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /// Reads from the other members which tokens are in use, while authentication is enabled.
 public final class TokenPoll {
@@ -31,8 +32,19 @@ public final class TokenPoll {
     }
   }
 
+  /// Blocks until another member has answered, or all have failed to. The leader is asked first and
+  /// again, because the first call of a new JVM may time out.
+  public void catchUp() {
+    var leader = new MemberId(raft.leaderId());
+    if (!leader.isNone()) {
+      var _ =
+          Stream.concat(Stream.of(leader), raft.cluster().members().keySet().stream())
+              .anyMatch(member -> member.value() != raft.memberId() && read(member).join());
+    }
+  }
+
   /// Completes when this member has all that the other has published, or a call has failed.
-  public CompletableFuture<Boolean> read(MemberId member) {
+  private CompletableFuture<Boolean> read(MemberId member) {
     if (member.value() == raft.memberId() || !views.accounts().enabled()) {
       return CompletableFuture.completedFuture(true);
     }

@@ -4,7 +4,6 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.read.KeyWalk;
 import io.kvorum.node.core.kv.read.ReadView;
-import io.kvorum.node.core.kv.read.TxnPath;
 import java.util.stream.Stream;
 
 /// Adds up the keys that a command may delete, as [ReadView#liveKeyBytes] counts them.
@@ -34,8 +33,8 @@ final class DeletedKeys {
 
   private void add(Object request, ReadView view) {
     if (request instanceof Command.Txn txn) {
-      // Otherwise a transaction that deletes nothing could use up the room of all others.
-      TxnPath.of(txn, view.present()).branch().forEach(each -> add(each, view));
+      Stream.concat(txn.success().stream(), txn.failure().stream())
+          .forEach(each -> add(each, view));
     } else if (request instanceof Command.LeaseRevoke(long lease)) {
       var _ = view.allAttached(lease, this::count);
     } else if (request instanceof Command.DeleteRange delete && !delete.range().isEmpty()) {

@@ -138,8 +138,9 @@ public final class SpaceGuard implements WriteAdmission.Space {
   }
 
   @Override
-  public boolean maybeCharge(Command command, ReadView view) {
-    return budget.maybeDelete(DeletedKeys.bytesOf(command, view, budget.deletableBytes()));
+  public boolean maybeCharge(Object owner, Command command, ReadView view) {
+    return budget.maybeDelete(
+        owner, DeletedKeys.bytesOf(command, view, budget.deletableBytes(owner)));
   }
 
   /// Proposes a command of the lessor, unless the disk has no room for it. It then is due again.
@@ -154,7 +155,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
         TimeUnit.MILLISECONDS,
         () -> {
           try (ReadView view = parts.views().retain()) {
-            if (maybeCharge(command, view)) {
+            if (maybeCharge(this, command, view)) {
               propose.run();
             } else {
               Protection.DELETION_TOO_LARGE.record(
@@ -242,7 +243,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
     try (ReadView view = parts.views().retain()) {
       long nowNanos = System.nanoTime();
       parts.disk().measure(view, raft.cluster().membership(), nowNanos);
-      limitsDeletions = budget.deletableBytes() < Long.MAX_VALUE;
+      limitsDeletions = budget.deletableBytes(this) < Long.MAX_VALUE;
       Disk disk = budget.usable();
       if (disk.spareBytes() < 0 && !wasShort) {
         LOG.warn("the disk has only {} of {} bytes free", disk.freeBytes(), disk.totalBytes());

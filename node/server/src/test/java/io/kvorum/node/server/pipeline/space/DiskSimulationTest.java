@@ -37,7 +37,7 @@ final class DiskSimulationTest {
             for (Voter voter : world.running()) {
               assertThat(voter.verdict).isEqualTo(SpaceAlarm.Verdict.END);
               assertThat(voter.budget.cluster().freeBytes()).isGreaterThan(TOTAL / 2);
-              assertThat(voter.budget.deletableBytes()).isEqualTo(Long.MAX_VALUE);
+              assertThat(voter.budget.deletableBytes("any")).isEqualTo(Long.MAX_VALUE);
               assertThat(voter.freeBytes)
                   .matches(free ->
                       voter.budget.isOutOfRoom() ? free < 32 * MEBIBYTE : free >= 16 * MEBIBYTE);
@@ -96,12 +96,28 @@ final class DiskSimulationTest {
           for (int tick = 0; tick < 300; tick++) {
             for (Voter voter : world.running()) {
               long keyBytes = random.nextLong(1L << random.nextInt(20, 30));
-              world.write(voter.budget.maybeDelete(keyBytes) ? 4 * keyBytes : 0);
+              world.write(voter.budget.maybeDelete(random.nextInt(3), keyBytes) ? 4 * keyBytes : 0);
             }
             world.tick();
             assertThat(world.quorumFreeBytes()).isPositive();
           }
           assertThat(world.quorumFreeBytes()).as("deletions pass").isLessThan(before * 3 / 4);
+        });
+  }
+
+  @Test
+  void tenantThatUsesUpItsRoomForDeletions_leavesSomeToOthers() {
+    Seeds.forEach(
+        SEEDS,
+        random -> {
+          var world = new World(random, random.nextInt(1, 6), TOTAL);
+          world.shrinkDisksAndStopAMinority();
+          DiskBudget budget = world.running().getFirst().budget;
+          for (int tick = 0; tick < 150; tick++) {
+            assertThat(budget.maybeDelete("greedy", budget.deletableBytes("greedy"))).isTrue();
+            assertThat(budget.maybeDelete("other", 1_000)).isTrue();
+            world.tick();
+          }
         });
   }
 
