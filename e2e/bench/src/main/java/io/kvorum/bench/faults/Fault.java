@@ -13,10 +13,11 @@ public enum Fault {
   FAR_AWAY,
   SLOW_SYNCS,
   STALLED_DISK,
-  STARVED_CPU,
   ALL_SLOW,
   QUORUM_LOST,
-  NONE;
+  NONE,
+  /// Last, so that it runs alone: its victim must get the CPU whenever it may run.
+  STARVED_CPU;
 
   @Override
   public String toString() {
