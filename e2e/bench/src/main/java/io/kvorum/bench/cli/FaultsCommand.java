@@ -33,7 +33,7 @@ public final class FaultsCommand implements Callable<Integer> {
   int seconds = 40;
 
   @Option(names = "--side-by-side", paramLabel = "N", description = "Faults that run at once.")
-  int sideBySide = 4;
+  int sideBySide = 2;
 
   @Option(names = "--go-client", description = "The client, from the project's root.")
   Path goClient = Path.of("target/tools/bin/goclient");
