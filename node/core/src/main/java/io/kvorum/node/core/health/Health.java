@@ -227,10 +227,16 @@ public final class Health {
                             FRESH_PERIODS,
                             peer -> peer.waiting() >= periodMillis && !peer.outOfRoom())
                         > 0
-                    || fasterPeers(readings.syncMillis(), RATIO / 2) >= quorum));
+                    || lastSyncStandsOut()));
     return wanted && !isCutOff() && waits.maybeBeginProbe()
         ? OptionalInt.of(Math.clamp(highest(Report::writeBytes), writeBytes, MAX_PROBE_BYTES))
         : OptionalInt.empty();
+  }
+
+  /// Peers that are down do not count, or an old sync would be a symptom when they return.
+  private boolean lastSyncStandsOut() {
+    int heard = count(FRESH_PERIODS, _ -> true);
+    return fasterPeers(readings.syncMillis(), RATIO / 2) >= Math.clamp(heard, 1, quorum);
   }
 
   private long waitingMillis() {
