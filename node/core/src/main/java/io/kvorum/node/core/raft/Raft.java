@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// To bootstrap a cluster, start all members with the same membership and a log that begins after
 /// position 1/1, as if a snapshot had been taken there. A member that joins later starts from
-/// [Restored#NOTHING], so it first receives a snapshot, which includes the membership.
+/// an empty log, so it first receives a snapshot, which includes the membership.
 public final class Raft {
   final RaftConfig config;
   final RaftLog log;
