@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /// Not thread-safe. One thread passes in the inputs and takes a [#ready] after each batch of them.
 ///
 /// To bootstrap a cluster, start all members with the same membership and a log that begins after
-/// position 1/1, as if a snapshot had been taken there. A member that joins later starts from
-/// an empty log, so it first receives a snapshot, which includes the membership.
+/// position 1/1, as if a snapshot had been taken there. A member that joins later starts from an
+/// empty log, so it first receives a snapshot, which includes the membership.
 public final class Raft {
   final RaftConfig config;
   final RaftLog log;
