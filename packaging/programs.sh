@@ -9,8 +9,8 @@ node_flags=(
   # On few cores, this collector is fast enough and needs the least memory.
   -XX:+UseSerialGC -Xss512k
   -XX:MaxInlineLevel=9 -XX:FreqInlineSize=120 -XX:InlineSmallCode=1000
-  # C1 compiles a method that the AOT cache knows after 256 calls, which most start-up code never reaches.
-  -XX:+UnlockDiagnosticVMOptions -XX:Tier0InvokeNotifyFreqLog=8
+  # C1 compiles a method that the AOT cache knows after 32 calls. With more, a young member that lacks CPU time fails calls.
+  -XX:+UnlockDiagnosticVMOptions -XX:Tier0InvokeNotifyFreqLog=5
   # After 2,000 calls C2 compiles it with the cache's profile. Often the JVM cannot use that, and profiles it for 1,000 more.
   # Higher numbers would leave a single client with slow code for minutes, because much of it runs once per batch.
   -XX:Tier2ProfileDelayFactor=10 -XX:Tier4InvocationThreshold=1000
