@@ -205,7 +205,8 @@ public final class Application implements Closeable {
     String message = String.valueOf(error.getMessage());
     report(Harm.Kind.ERROR, message);
     if (message.contains(EXPIRED_TOKEN)) {
-      // The Python clients log in only once.
+      // The Python clients log in only once, so the application needs a new one.
+      endWatch("its client is logged out");
       close();
     }
   }

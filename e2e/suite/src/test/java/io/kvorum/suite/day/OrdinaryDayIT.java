@@ -61,9 +61,8 @@ final class OrdinaryDayIT {
   @Test
   @Tag("nightly")
   void wholeDay_isNoWorseThanOnEtcd(@TempDir Path directory) throws Exception {
-    judge(
-        new DayComparison(
-            Day.run(Product.ETCD, WHOLE, directory), Day.run(Product.KVORUM, WHOLE, directory)));
+    var kvorum = Day.run(Product.KVORUM, WHOLE, directory);
+    judge(new DayComparison(Day.run(Product.ETCD, WHOLE, directory), kvorum));
   }
 
   private static void judge(DayComparison days) {
