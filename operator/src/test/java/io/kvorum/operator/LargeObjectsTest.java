@@ -6,8 +6,6 @@ import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.base.CustomResourceDefinitionContext;
-import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
-import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
 import io.javaoperatorsdk.operator.Operator;
 import io.javaoperatorsdk.operator.processing.Controller;
 import io.javaoperatorsdk.operator.processing.event.source.informer.ManagedInformerEventSource;
@@ -27,19 +25,16 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /// The whole operator beside objects that are too large for its caches.
-@EnableKubernetesMockClient(https = false, crud = true)
 final class LargeObjectsTest {
   private static final Duration BOUND = Duration.ofMinutes(1);
   private static final Map<String, String> LARGE = Map.of("a", "x".repeat(70_000));
 
-  @SuppressWarnings("NullAway.Init") // The extension fills both in.
-  private KubernetesMockServer server;
-
-  @SuppressWarnings("NullAway.Init")
-  private KubernetesClient client;
+  @AutoClose private final CrudServer server = new CrudServer();
+  @AutoClose private final KubernetesClient client = server.createClient();
 
   @Test
   void largeObjects_areServed_butNotKept() throws InterruptedException {

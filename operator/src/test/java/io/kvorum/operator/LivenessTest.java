@@ -1,16 +1,11 @@
 package io.kvorum.operator;
 
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.server.mock.KubernetesCrudDispatcher;
-import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
-import io.fabric8.mockwebserver.Context;
-import io.fabric8.mockwebserver.MockWebServer;
 import io.javaoperatorsdk.operator.Operator;
 import io.kvorum.operator.cluster.status.OperatorMetrics;
 import io.kvorum.testkit.Await;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.HashMap;
 import org.junit.jupiter.api.Test;
 
 final class LivenessTest {
@@ -18,14 +13,7 @@ final class LivenessTest {
 
   @Test
   void operatorWhoseWatchesCannotReconnect_isNotAlive() {
-    var server =
-        new KubernetesMockServer(
-            new Context(),
-            new MockWebServer(),
-            new HashMap<>(),
-            new KubernetesCrudDispatcher(),
-            false);
-    server.init();
+    var server = new CrudServer();
     try (KubernetesClient client = server.createClient()) {
       Operator operator =
           ClusterReconcilerTest.start(client, new OperatorMetrics(InstantSource.system()));

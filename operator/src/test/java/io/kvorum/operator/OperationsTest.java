@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.Resource;
 import io.fabric8.kubernetes.client.dsl.base.CustomResourceDefinitionContext;
-import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
-import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.javaoperatorsdk.operator.Operator;
 import io.kvorum.crds.RunPhase;
@@ -18,19 +16,16 @@ import io.kvorum.testkit.Await;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Objects;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /// The whole operator answers StoreOperations that it cannot carry out, and clears them away.
-@EnableKubernetesMockClient(https = false, crud = true)
 final class OperationsTest {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  @SuppressWarnings("NullAway.Init") // The extension fills both in.
-  private KubernetesMockServer server;
-
-  @SuppressWarnings("NullAway.Init")
-  private KubernetesClient client;
+  @AutoClose private final CrudServer server = new CrudServer();
+  @AutoClose private final KubernetesClient client = server.createClient();
 
   @Test
   void operations_areRejectedInWords_runOnce_andAreDeletedAfterTheirTime() {

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.base.CustomResourceDefinitionContext;
-import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
-import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
 import io.javaoperatorsdk.operator.Operator;
 import io.javaoperatorsdk.operator.processing.Controller;
 import io.kvorum.crds.StoreCluster;
@@ -14,19 +12,16 @@ import io.kvorum.operator.objects.Labels;
 import io.kvorum.testkit.Await;
 import java.time.Duration;
 import java.time.InstantSource;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /// The whole operator beside `kubectl replace --force`.
-@EnableKubernetesMockClient(https = false, crud = true)
 final class RecreationTest {
 
   private static final Duration BOUND = Duration.ofMinutes(1);
 
-  @SuppressWarnings("NullAway.Init") // The extension fills both in.
-  private KubernetesMockServer server;
-
-  @SuppressWarnings("NullAway.Init")
-  private KubernetesClient client;
+  @AutoClose private final CrudServer server = new CrudServer();
+  @AutoClose private final KubernetesClient client = server.createClient();
 
   @Test
   void clusterThatIsReplacedBetweenTwoPasses_isReconciled() {

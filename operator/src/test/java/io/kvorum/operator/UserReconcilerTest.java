@@ -8,7 +8,6 @@ import io.fabric8.kubernetes.client.http.BasicBuilder;
 import io.fabric8.kubernetes.client.http.HttpRequest;
 import io.fabric8.kubernetes.client.http.Interceptor;
 import io.fabric8.kubernetes.client.okhttp.OkHttpClientFactory;
-import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
 import io.javaoperatorsdk.operator.Operator;
 import io.kvorum.crds.Defaults;
 import io.kvorum.crds.StoreUser;
@@ -21,13 +20,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /// The threads on which StoreUsers are reconciled.
-@EnableKubernetesMockClient(https = false, crud = true)
 final class UserReconcilerTest {
-  @SuppressWarnings("NullAway.Init") // The extension fills it in.
-  private KubernetesClient client;
+  @AutoClose private final CrudServer server = new CrudServer();
+  @AutoClose private final KubernetesClient client = server.createClient();
 
   private void create(String namespace, String name) {
     var user = new StoreUser();

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
 import io.javaoperatorsdk.operator.Operator;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
 import io.javaoperatorsdk.operator.api.reconciler.EventSourceContext;
@@ -12,23 +11,24 @@ import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
 import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.operator.CrudServer;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.testkit.Await;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /// The operator's own writes do not outlast what the watch knows.
-@EnableKubernetesMockClient(https = false, crud = true)
 final class InformersTest {
   private static final Duration BOUND = Duration.ofMinutes(1);
 
   private final ClusterSettings settings = Demo.settings("");
 
-  @SuppressWarnings("NullAway.Init") // The extension fills it in.
-  private KubernetesClient client;
+  @AutoClose private final CrudServer server = new CrudServer();
+  @AutoClose private final KubernetesClient client = server.createClient();
 
   /// A watch that has to list again never reports such a Pod, so nobody would create it again.
   @Test

@@ -6,7 +6,6 @@ import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.NonDeletingOperation;
 import io.fabric8.kubernetes.client.dsl.Resource;
-import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
@@ -38,6 +37,7 @@ import io.kvorum.node.proto.etcd.AuthenticateResponse;
 import io.kvorum.node.proto.tenancy.AccountsRequest;
 import io.kvorum.node.proto.tenancy.AccountsResponse;
 import io.kvorum.node.proto.tenancy.TenancyGrpc;
+import io.kvorum.operator.CrudServer;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.certificates.CertificateObserver;
 import io.kvorum.operator.cluster.status.StatusBuilder;
@@ -73,6 +73,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -80,13 +81,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// What the loop of the StoreUser `app` reports, with a fake member.
-@EnableKubernetesMockClient(https = false, crud = true)
 final class UserStatusesTest {
   private static final String ROLE = "kvorum:user:app";
   private static final String REJECTED = "rejected";
 
-  @SuppressWarnings("NullAway.Init") // The extension fills it in.
-  private KubernetesClient client;
+  @AutoClose private final CrudServer server = new CrudServer();
+  @AutoClose private final KubernetesClient client = server.createClient();
 
   private final Set<String> otherRoles = ConcurrentHashMap.newKeySet();
   private final Map<String, String> passwords = new ConcurrentHashMap<>();
