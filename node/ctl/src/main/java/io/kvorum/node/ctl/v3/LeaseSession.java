@@ -38,6 +38,7 @@ final class LeaseSession implements AutoCloseable {
   private final Thread holder = Thread.currentThread();
   private final Thread renewer;
   private volatile @Nullable End end;
+  private boolean isClosing;
 
   private LeaseSession(Invocation invocation, Client renewals, long lease, long ttlSeconds) {
     this.invocation = invocation;
@@ -65,22 +66,26 @@ final class LeaseSession implements AutoCloseable {
     return lease;
   }
 
-  private void end(End reason) {
-    end = reason;
-    holder.interrupt();
+  private synchronized void end(End reason) {
+    if (!isClosing) {
+      end = reason;
+      holder.interrupt();
+    }
   }
 
   /// Renews at a third of the TTL. The lease is lost after a whole TTL without a renewal.
   private void renew() {
     long renewed = System.nanoTime();
-    while (!Thread.currentThread().isInterrupted()) {
-      LockSupport.parkNanos(ttlNanos / 3);
+    while (true) {
       try {
+        TimeUnit.NANOSECONDS.sleep(ttlNanos / 3);
         if (new LeaseRenewer(invocation, renewals, lease).once().getTTL() <= 0) {
           end(End.LEASE_LOST);
           return;
         }
         renewed = System.nanoTime();
+      } catch (InterruptedException _) {
+        return;
       } catch (ClientFailure | IOException failed) {
         if (System.nanoTime() - renewed >= ttlNanos) {
           end(End.LEASE_LOST);
@@ -136,14 +141,21 @@ final class LeaseSession implements AutoCloseable {
   /// Revokes the lease, which deletes its keys.
   @Override
   public void close() throws ClientFailure, IOException {
+    synchronized (this) {
+      isClosing = true;
+    }
     renewer.interrupt();
     // Clear the interrupt flag, or it would cancel the revocation.
     boolean _ = Thread.interrupted();
     try {
+      // A renewal must not meet a revoked lease or a closed client.
+      renewer.join();
       if (end != End.LEASE_LOST) {
         var request = LeaseRevokeRequest.newBuilder().setID(lease).build();
         invocation.write(LeaseGrpc.getLeaseRevokeMethod(), request);
       }
+    } catch (InterruptedException _) {
+      throw ClientFailure.interrupted();
     } finally {
       renewals.close();
       ShutdownSignals.ignore();
