@@ -103,6 +103,10 @@ public final class SpaceGuard implements WriteAdmission.Space {
 
   /// Starts measuring, and tells the admission each time what may be stored.
   public void start(WriteAdmission writes, Gauges gauges) {
+    // The first status must not report a disk of unknown size.
+    try (ReadView view = parts.views().retain()) {
+      parts.disk().measure(view, raft.cluster().membership(), System.nanoTime());
+    }
     Runnable poll = () -> reportingFailure(() -> tick(writes, gauges));
     Timers.after(timer, 0, TimeUnit.MILLISECONDS, () -> reportingFailure(this::recallHistory));
     Timers.after(timer, 0, TimeUnit.MILLISECONDS, poll);
