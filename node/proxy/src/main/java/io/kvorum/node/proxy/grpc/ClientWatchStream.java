@@ -14,7 +14,7 @@ import io.kvorum.node.proxy.grpc.ClientWatch.Place;
 import io.kvorum.node.proxy.grpc.MemberWatchStream.MemberWatch;
 import io.kvorum.node.proxy.grpc.MemberWatchStream.ReplyListener;
 import io.kvorum.node.transport.limits.ConnectionMemory;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.rpc.ApiError;
 import java.util.ArrayDeque;
@@ -100,7 +100,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   private final List<Runnable> deferred = new ArrayList<>();
 
   /// The memory for the next shared events, or the wait for it.
-  private Reservation memory;
+  private Permit memory;
 
   /// A request that must stay in order with unanswered create requests.
   private sealed interface Asked {
@@ -122,7 +122,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     this.shared = shared;
     this.identity = identity;
     this.connection = connection;
-    this.memory = connection.reservation();
+    this.memory = connection.permit();
   }
 
   // ---- From the client
@@ -562,12 +562,12 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     send(watch, reply);
     watch.sent(newest, reply.message().getFragment());
     memory.closeAfterWrite();
-    memory = connection.reservation();
+    memory = connection.permit();
     return true;
   }
 
   private void useMemory() {
-    Reservation granted = memory;
+    Permit granted = memory;
     boolean isGranted = granted.isUnused();
     ready();
     if (isGranted && granted.isUnused()) {

@@ -12,7 +12,7 @@ import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.http.HttpCall;
 import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.http.HttpReply;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.limits.Upload;
 import io.kvorum.node.transport.metrics.GrpcMetrics;
 import io.kvorum.node.transport.port.EventLoops;
@@ -177,7 +177,7 @@ public final class V2Proxy implements HttpHandler, AutoCloseable {
   /// One request. A virtual thread talks to the members, and replies through the event loop.
   private final class Forwarding extends BufferedBody {
     private final HttpCall call;
-    private final Reservation bodyMemory = reply.memory().reservation();
+    private final Permit bodyMemory = reply.memory().permit();
     private @Nullable Thread work;
 
     Forwarding(HttpCall call, HttpReply reply) {

@@ -32,7 +32,7 @@ import io.kvorum.node.proto.etcd.RangeStreamResponse;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
 import io.kvorum.node.server.status.RaftStatus;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.rpc.ApiError;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -203,7 +203,7 @@ public final class KvService implements BindableService {
       return;
     }
     int bytes = TxnWork.of(txn).bytes();
-    Supplier<Command.Txn> kept = bytes > Reservation.SMALL_BYTES ? encoded(txn) : () -> txn;
+    Supplier<Command.Txn> kept = bytes > Permit.SMALL_BYTES ? encoded(txn) : () -> txn;
     var read =
         new ViewRead<>(backend, client) {
           @Override
@@ -345,7 +345,7 @@ public final class KvService implements BindableService {
         long bytes = bytes(done);
         // After a dry run the memory is reserved already.
         boolean fits =
-            bytes <= Math.max(Reservation.SMALL_BYTES, memory.needed())
+            bytes <= Math.max(Permit.SMALL_BYTES, memory.needed())
                 || memory.isUnused()
                 || bytes <= later.prepaidBytes()
                 || memory.maybeAdd(bytes);

@@ -6,7 +6,7 @@ import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import org.jspecify.annotations.Nullable;
 
 /// A client's position between two pages of a range. It retains the view that the pages come from,
@@ -23,14 +23,14 @@ final class Listing implements AutoCloseable {
 
   final long pausedNanos = System.nanoTime();
 
-  private final Reservation memory;
+  private final Permit memory;
   private @Nullable RangePage ahead;
 
   /// Whether the next request has come, or the listing is closed.
   private boolean ended;
 
-  /// Takes over a retained view, and a reservation for the next page.
-  Listing(RangeQuery next, ReadView view, long beganNanos, Reservation memory) {
+  /// Takes over a retained view, and a permit for the next page.
+  Listing(RangeQuery next, ReadView view, long beganNanos, Permit memory) {
     this.next = next;
     this.view = view;
     this.beganNanos = beganNanos;
@@ -50,7 +50,7 @@ final class Listing implements AutoCloseable {
         && !view.hasKeys(new KeyRange(next.key(), query.key()), next.revision());
   }
 
-  /// Reads the next page, unless it is too late or the page does not fit in the reservation.
+  /// Reads the next page, unless it is too late or the page does not fit in the permit.
   synchronized void readAhead(PageCounts counts) {
     if (ended) {
       return;

@@ -3,7 +3,7 @@ package io.kvorum.node.server.api;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.net.background.Timers;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.ResponseChunks;
@@ -52,7 +52,7 @@ final class PacedResponse {
     this.out = out;
     remainingBytes = scan.remainingBytes();
     chunkBytes = nextChunkBytes();
-    holdsMemory = call.memory.needed() > Reservation.SMALL_BYTES;
+    holdsMemory = call.memory.needed() > Permit.SMALL_BYTES;
   }
 
   private int nextChunkBytes() {

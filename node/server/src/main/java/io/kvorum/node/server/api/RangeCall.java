@@ -12,7 +12,7 @@ import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.RangeResult;
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.read.ReadView;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.rpc.ApiError;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +56,7 @@ final class RangeCall extends ViewRead<EncodedRange> {
   }
 
   @Override
-  Outcome readSlowly(ReadView view, Reservation room) {
+  Outcome readSlowly(ReadView view, Permit room) {
     return isLikelyPaced(view)
         ? new Outcome.AnswerTooLarge()
         : keep(listings.read(view, query, room));

@@ -4,7 +4,7 @@ import io.kvorum.node.server.pipeline.WaitingRequests;
 import io.kvorum.node.transport.limits.Amounts;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.FairQueue;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.limits.Share;
 import io.kvorum.node.transport.port.LoopRounds;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -29,7 +29,7 @@ public final class Readers implements AutoCloseable {
   private final Pool usual;
   private final Pool spare;
 
-  private record Read(Reservation request, Runnable work) {}
+  private record Read(Permit request, Runnable work) {}
 
   public Readers(String name, int count, ClientMemory memory) {
     this(name, count, memory, System::nanoTime, LoopRounds::threadCpuNanos);
@@ -44,10 +44,10 @@ public final class Readers implements AutoCloseable {
 
   /// Queues a read.
   ///
-  /// @param request an empty reservation of the client
+  /// @param request an empty permit of the client
   /// @param requestBytes the size of its request, which stays here even if the client leaves
   /// @return false if the queue is full and the client has more than its share of it
-  public boolean offer(Reservation request, long requestBytes, Runnable work) {
+  public boolean offer(Permit request, long requestBytes, Runnable work) {
     var read = new Read(request, work);
     return (usual.isTakenByOthers(request.share()) && spare.offer(read, requestBytes))
         || usual.offer(read, requestBytes);
@@ -69,7 +69,7 @@ public final class Readers implements AutoCloseable {
     private final Amounts open = new Amounts();
 
     Pool(String name, int count, long maxBytes) {
-      maxWaiting = maxBytes / Reservation.SMALL_BYTES;
+      maxWaiting = maxBytes / Permit.SMALL_BYTES;
       waiting = new WaitingRequests(maxBytes);
       threads =
           new ThreadPoolExecutor(

@@ -10,7 +10,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.kvorum.node.transport.limits.ClientMemory;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.Methods;
 import java.util.Objects;
@@ -35,7 +35,7 @@ public record ResponseAccounting(ClientMemory account) implements ServerIntercep
 
   /// A unary call whose response is sent only if it gets memory.
   private static class Counted<Q, S> extends SimpleForwardingServerCall<Q, S> {
-    final Reservation memory;
+    final Permit memory;
     private final ClientMemory account;
     private Metadata headers = new Metadata();
     private int droppedBytes;
@@ -43,7 +43,7 @@ public record ResponseAccounting(ClientMemory account) implements ServerIntercep
     Counted(ServerCall<Q, S> call, ClientMemory account) {
       super(call);
       this.account = account;
-      memory = account.current().reservation(account.currentShare());
+      memory = account.current().permit(account.currentShare());
     }
 
     @Override

@@ -9,7 +9,7 @@ import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.server.pipeline.PendingCall;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.ConnectionMemory;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.limits.Share;
 import io.kvorum.node.transport.rpc.ApiError;
 import java.util.concurrent.atomic.LongAdder;
@@ -26,7 +26,7 @@ public abstract class UnaryCall<T> extends PendingCall {
   private final Share share;
 
   /// The memory for the response. It is released when the call ends.
-  protected final Reservation memory;
+  protected final Permit memory;
 
   /// Until when [#awaitFreshState] may find Raft full; 0 if it was not called.
   private long readDeadlineNanos;
@@ -49,7 +49,7 @@ public abstract class UnaryCall<T> extends PendingCall {
     this.client = client;
     this.connection = connection;
     this.share = share;
-    this.memory = connection.reservation(share);
+    this.memory = connection.permit(share);
   }
 
   /// Whose turn the call takes.
@@ -144,7 +144,7 @@ public abstract class UnaryCall<T> extends PendingCall {
   ///
   /// @param requestBytes the size of the request, if it can be large
   protected boolean maybeQueue(Readers readers, long requestBytes, Runnable read) {
-    boolean queued = readers.offer(connection.reservation(share), requestBytes, read);
+    boolean queued = readers.offer(connection.permit(share), requestBytes, read);
     if (!queued) {
       fail(ApiError.TOO_MANY_REQUESTS);
     }

@@ -12,7 +12,7 @@ import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.WouldWaitException;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.transport.internals.CurrentExecutor;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.port.LoopRounds;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.ResponseChunks;
@@ -20,7 +20,7 @@ import io.netty.channel.EventLoop;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/// A read that runs once the view is fresh enough. Its response has a [Reservation]. If that cannot
+/// A read that runs once the view is fresh enough. Its response has a [Permit]. If that cannot
 /// grow, the read waits for its turn and starts again.
 ///
 /// A small read is served on the call's event loop if its rows are in memory, and otherwise by the
@@ -89,7 +89,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   protected abstract Outcome read(ReadView view, ResponseBudget room);
 
   /// Reads on a slow reader, which may wait.
-  Outcome readSlowly(ReadView view, Reservation room) {
+  Outcome readSlowly(ReadView view, Permit room) {
     return read(view, room);
   }
 
@@ -194,7 +194,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
       fail(rejection);
       return true;
     }
-    Reservation room = memory.upTo(maxBytes);
+    Permit room = memory.upTo(maxBytes);
     if (slowly && chunks != null) {
       room.upTo(connection.affordable(MAX_WHOLE_BYTES));
     }

@@ -7,7 +7,7 @@ import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Caller;
 import io.kvorum.node.transport.internals.CurrentExecutor;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -99,7 +99,7 @@ public abstract class PendingCall implements Caller {
     }
     if (settled instanceof Answer.Applied(Outcome.OperationSuccess done)) {
       long bytes = bytes(done);
-      responseBytes = bytes > Reservation.SMALL_BYTES ? bytes : 0;
+      responseBytes = bytes > Permit.SMALL_BYTES ? bytes : 0;
       if (responseBytes > 0 && RESPONSE_BYTES.addAndGet(responseBytes) > MAX_RESPONSE_BYTES) {
         stopWaiting();
         answer = new Answer.Applied(Outcome.AnswerOmitted.of(done));

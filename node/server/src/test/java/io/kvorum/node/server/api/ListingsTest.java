@@ -17,7 +17,7 @@ import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.transport.limits.ClientMemory;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.testkit.Seeds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -70,7 +70,7 @@ final class ListingsTest {
     /// Reads a page both ways, and returns the outcome once they are found equal.
     Outcome read(RangeQuery query) {
       Outcome expected = view.range(query, new PageCounts());
-      try (Reservation room = memory.current().reservation()) {
+      try (Permit room = memory.current().permit()) {
         RangePage page = listings.read(view, query, room);
         if (expected instanceof Outcome.Ranged(long revision, RangeResult result)) {
           var found = (Outcome.Ranged) page.outcome();

@@ -3,7 +3,7 @@ package io.kvorum.node.server.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.transport.limits.ClientMemory;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.limits.Share;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -66,10 +66,10 @@ final class ReadersTest {
   }
 
   private void offer(Readers readers, String client, Runnable read) {
-    assertThat(readers.offer(memory.current().reservation(Share.of(client)), 0, read)).isTrue();
+    assertThat(readers.offer(memory.current().permit(Share.of(client)), 0, read)).isTrue();
   }
 
-  private Reservation of(String user) {
-    return memory.current().reservation(Share.ofUser(user, "", new Object()));
+  private Permit of(String user) {
+    return memory.current().permit(Share.ofUser(user, "", new Object()));
   }
 }

@@ -30,7 +30,7 @@ import io.kvorum.node.server.api.Readers;
 import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.transport.limits.ClientMemory;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.testkit.Await;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -49,7 +49,7 @@ final class WaitingKvCallsTest {
 
   private final KvStateMachine kv = KvStateMachine.open(new MemoryStore());
   private final ClientMemory memory = new ClientMemory(4 << 20);
-  private final Reservation others = memory.current().reservation();
+  private final Permit others = memory.current().permit();
   private final Readers readers = new Readers("test-", 1, memory);
   private final List<Request.Proposal> proposed = new ArrayList<>();
   private final List<ReadView> views = new CopyOnWriteArrayList<>();

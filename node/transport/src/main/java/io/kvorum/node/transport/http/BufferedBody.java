@@ -1,6 +1,6 @@
 package io.kvorum.node.transport.http;
 
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.limits.Upload;
 import java.io.ByteArrayOutputStream;
 
@@ -60,7 +60,7 @@ public abstract class BufferedBody implements HttpRequestHandler {
     if (bytes.size() > maxBytes) {
       end();
       tooLong();
-    } else if (bytes.size() <= Reservation.SMALL_BYTES
+    } else if (bytes.size() <= Permit.SMALL_BYTES
         || upload.mayRead(maxBytes, this::read, this::giveUp)) {
       reply.readMore();
     } else {

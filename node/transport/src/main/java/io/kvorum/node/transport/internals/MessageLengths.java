@@ -5,7 +5,7 @@ import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.kvorum.node.net.limits.OversizedEntries;
 import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.transport.limits.ConnectionMemory;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.limits.Upload;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.Methods;
@@ -167,7 +167,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
       if (length <= data.writerIndex() - at) {
         try (var plain =
             new GZIPInputStream(new ByteBufInputStream(data.slice(at, (int) length)))) {
-          long bytes = plain.skip(Reservation.SMALL_BYTES);
+          long bytes = plain.skip(Permit.SMALL_BYTES);
           if (plain.read() < 0) {
             return Math.max(bytes, length);
           }

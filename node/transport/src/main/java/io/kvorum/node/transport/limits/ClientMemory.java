@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// | unsent | responses and events that a client has not taken | a connection that takes none is closed |
 /// | kept | streams, small requests, watchers, leases | less is left for the other two |
 ///
-/// Small work needs no reservation, so it never waits. If there is so much of it that the pool is
-/// over its limit by a third, the tenant that holds most loses a connection. All methods are
+/// Small work needs no permit, so it never waits. If there is so much of it that the pool is over
+/// its limit by a third, the tenant that holds most loses a connection. All methods are
 /// thread-safe.
 public final class ClientMemory {
   /// A connection may always reserve this much in all, so a light client waits for nobody.
@@ -61,14 +61,14 @@ public final class ClientMemory {
   /// This object's lock guards the fields below, and the reported counters of each connection.
   private final LinkedHashSet<ConnectionMemory> connections = new LinkedHashSet<>();
 
-  private final FairQueue<Reservation> queue = new FairQueue<>(Reservation::wanted);
+  private final FairQueue<Permit> queue = new FairQueue<>(Permit::wanted);
 
-  /// The same reservations, oldest first.
-  private final LinkedHashSet<Reservation> waiting = new LinkedHashSet<>();
+  /// The same permits, oldest first.
+  private final LinkedHashSet<Permit> waiting = new LinkedHashSet<>();
 
   /// Those of them that are too large just now, or whose connections have their share. They hold up
   /// nobody.
-  private final LinkedHashSet<Reservation> parked = new LinkedHashSet<>();
+  private final LinkedHashSet<Permit> parked = new LinkedHashSet<>();
 
   /// What tells the work that has got memory in the current [#change].
   private final List<Runnable> granted = new ArrayList<>();
@@ -164,7 +164,7 @@ public final class ClientMemory {
 
   /// The pool at one moment. The first three are in bytes.
   ///
-  /// @param waiting how many reservations wait
+  /// @param waiting how many permits wait
   public record Usage(long reserved, long unsent, long kept, int waiting) {}
 
   public synchronized Usage usage() {
@@ -196,15 +196,15 @@ public final class ClientMemory {
     return Math.max(capacity - allKept(), capacity / 4);
   }
 
-  /// The largest reservation. It fits even beside small work and slow clients.
+  /// The largest permit. It fits even beside small work and slow clients.
   synchronized long largest() {
     return Math.max(room() - slow, room() / 8) / 8 * 7;
   }
 
-  // ---- Reservations
+  // ---- Permits
 
   /// @param wasGranted whether the work may pass those that wait
-  synchronized boolean maybeTake(Reservation work, long bytes, boolean wasGranted) {
+  synchronized boolean maybeTake(Permit work, long bytes, boolean wasGranted) {
     ConnectionMemory connection = work.connection;
     boolean taken =
         !connection.isGone
@@ -249,7 +249,7 @@ public final class ClientMemory {
     return reserved + unsent + bytes <= room();
   }
 
-  synchronized void take(Reservation work, long bytes) {
+  synchronized void take(Permit work, long bytes) {
     ConnectionMemory connection = work.connection;
     connection.reservedForChunks += work.isForChunks ? bytes : 0;
     connection.reserved += bytes;
@@ -258,41 +258,41 @@ public final class ClientMemory {
     Invariant.check(connection.reserved >= 0, "memory is given back once", bytes);
   }
 
-  /// Whether a reservation would be too large even if all other clients left.
+  /// Whether a permit would be too large even if all other clients left.
   synchronized boolean isEverTooLarge(long bytes) {
     return bytes > Math.max(capacity - allKept() + kept, capacity / 4) / 8 * 7;
   }
 
-  void enqueue(Reservation reservation) {
-    if (!reservation.connection.isGone && fitsReserve(reservation.share, reservation.wanted())) {
-      take(reservation, reservation.wanted());
-      granted.add(reservation.grant(reservation.wanted()));
-    } else if (!reservation.connection.isGone) {
-      waiting.add(reservation);
-      if (mustStandAside(reservation)) {
-        parked.add(reservation);
+  void enqueue(Permit permit) {
+    if (!permit.connection.isGone && fitsReserve(permit.share, permit.wanted())) {
+      take(permit, permit.wanted());
+      granted.add(permit.grant(permit.wanted()));
+    } else if (!permit.connection.isGone) {
+      waiting.add(permit);
+      if (mustStandAside(permit)) {
+        parked.add(permit);
       } else {
-        queue.add(reservation.share, reservation);
+        queue.add(permit.share, permit);
       }
     }
   }
 
-  private boolean mustStandAside(Reservation reservation) {
-    return hasItsShare(reservation.connection)
-        || reservation.share.group().equals(blocking)
-        || (reservation.leastBytes() > largest() && !reservation.waitedForRoom);
+  private boolean mustStandAside(Permit permit) {
+    return hasItsShare(permit.connection)
+        || permit.share.group().equals(blocking)
+        || (permit.leastBytes() > largest() && !permit.waitedForRoom);
   }
 
-  private void maybeUnpark(Reservation reservation) {
-    if (!mustStandAside(reservation)) {
-      parked.remove(reservation);
-      queue.add(reservation.share, reservation);
+  private void maybeUnpark(Permit permit) {
+    if (!mustStandAside(permit)) {
+      parked.remove(permit);
+      queue.add(permit.share, permit);
     }
   }
 
-  void dequeue(Reservation reservation) {
-    if (waiting.remove(reservation) && !parked.remove(reservation)) {
-      queue.cancel(reservation.share, reservation);
+  void dequeue(Permit permit) {
+    if (waiting.remove(permit) && !parked.remove(permit)) {
+      queue.cancel(permit.share, permit);
     }
   }
 
@@ -303,7 +303,7 @@ public final class ClientMemory {
       boolean wasEmpty = queue.size() == 0;
       change.run();
       int passed = granted.size();
-      for (Reservation next = queue.peek(); next != null; next = queue.peek()) {
+      for (Permit next = queue.peek(); next != null; next = queue.peek()) {
         if (mustStandAside(next)) {
           queue.cancel(next.share, next);
           parked.add(next);
@@ -342,7 +342,7 @@ public final class ClientMemory {
       isCheckScheduled = false;
       long now = now();
       isStuck |= queue.size() > 0 && now - queueMovedNanos >= URGENT_WAIT.toNanos();
-      for (Reservation overdue :
+      for (Permit overdue :
           waiting.stream()
               .takeWhile(each -> now - each.sinceNanos() >= MAX_WAIT.toNanos())
               .toList()) {
@@ -355,7 +355,7 @@ public final class ClientMemory {
       }
       waiting.forEach(each -> each.maybeRecordWait(now));
       blocking = blockingGroup(now);
-      for (Reservation large : List.copyOf(parked)) {
+      for (Permit large : List.copyOf(parked)) {
         large.waitedForRoom =
             large.leastBytes() > largest() && now - large.sinceNanos() >= MAX_WAIT.toNanos();
         maybeUnpark(large);
@@ -408,7 +408,7 @@ public final class ClientMemory {
             .sorted(Comparator.comparingLong(ConnectionMemory::blocked).reversed())
             .toList();
     long room = room();
-    long wanted = waiting.stream().mapToLong(Reservation::wanted).max().orElse(0);
+    long wanted = waiting.stream().mapToLong(Permit::wanted).max().orElse(0);
     long excess =
         stalled.stream().mapToLong(ConnectionMemory::blocked).sum()
             - Math.clamp((room - wanted) / 2, room / 16, room / 4);

@@ -83,7 +83,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// See [#owe].
   private long owed;
 
-  /// The reservations of requests that have arrived, and whose streams are open.
+  /// The permits of requests that have arrived, and whose streams are open.
   private int arrivedRequests;
 
   /// The part of `kept` that is no reason to close this connection.
@@ -186,14 +186,14 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return next;
   }
 
-  /// Returns an empty reservation in the connection's share. Thread-safe.
-  public Reservation reservation() {
-    return reservation(share);
+  /// Returns an empty permit in the connection's share. Thread-safe.
+  public Permit permit() {
+    return permit(share);
   }
 
-  /// Returns an empty reservation in a call's share. Thread-safe.
-  public Reservation reservation(Share ofCall) {
-    return new Reservation(this, ofCall);
+  /// Returns an empty permit in a call's share. Thread-safe.
+  public Permit permit(Share ofCall) {
+    return new Permit(this, ofCall);
   }
 
   /// Whether even small writes should wait: memory is short, and this connection has a backlog.
@@ -226,7 +226,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return channel == null ? ByteBufAllocator.DEFAULT : channel.alloc();
   }
 
-  /// Counts memory that needs no reservation. A negative number releases it.
+  /// Counts memory that needs no permit. A negative number releases it.
   public void keep(long bytes) {
     kept += bytes;
     changed();
@@ -256,13 +256,13 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     changed();
   }
 
-  /// Counts a request that keeps its reservation until it is answered. -1 ends that.
+  /// Counts a request that keeps its permit until it is answered. -1 ends that.
   void countArrived(int requests) {
     arrivedRequests += requests;
     changed();
   }
 
-  /// Counts the length of a response that keeps a reservation until its last chunk is taken. The
+  /// Counts the length of a response that keeps a permit until its last chunk is taken. The
   /// client's pace is measured over all of it. A negative number ends that.
   public void owe(long bytes) {
     owed += bytes;

@@ -4,11 +4,11 @@ import io.kvorum.node.net.background.Timers;
 import org.jspecify.annotations.Nullable;
 
 /// The memory of one request while it arrives, and until it is answered. A small request is only
-/// counted. A large one has a reservation, and stays unread while it waits for that. It is confined
-/// to the connection's event loop.
+/// counted. A large one has a permit, and stays unread while it waits for that. It is confined to
+/// the connection's event loop.
 ///
-/// A request that arrives slowly yields its reservation, and only what has come is counted. It
-/// needs a new one before it is parsed.
+/// A request that arrives slowly yields its permit, and only what has come is counted. It needs a
+/// new one before it is parsed.
 public final class Upload {
   /// A request is in memory as it was received, parsed, proposed and applied.
   public static final int COPIES = 4;
@@ -17,7 +17,7 @@ public final class Upload {
   private static final long RESERVED_MILLIS = 10_000;
 
   private final ConnectionMemory connection;
-  private @Nullable Reservation reservation;
+  private @Nullable Permit permit;
   private Timers.@Nullable Timer expiry;
   private Timers.@Nullable Timer exemptionTimer;
   private Timers.@Nullable Timer paceCheck;
@@ -35,13 +35,13 @@ public final class Upload {
   /// Whether the request may be read now, if it has up to this length. If not, one of the callbacks
   /// runs later, unless it is released first.
   public boolean mayRead(long maxLength, Runnable onGrant, Runnable onDeadline) {
-    if (maxLength <= Reservation.SMALL_BYTES || reservation != null) {
-      return reservation == null || awaited > 0;
+    if (maxLength <= Permit.SMALL_BYTES || permit != null) {
+      return permit == null || awaited > 0;
     }
     long bytes = COPIES * maxLength;
     expect(0);
-    Reservation room = connection.reservation();
-    reservation = room;
+    Permit room = connection.permit();
+    permit = room;
     if (room.maybeTake(bytes)) {
       granted(bytes);
       return true;
@@ -70,7 +70,7 @@ public final class Upload {
               if (length >= least) {
                 checkPaceLater();
               } else {
-                closeReservation();
+                closePermit();
                 keep(length);
               }
             },
@@ -79,7 +79,7 @@ public final class Upload {
 
   /// Whether it must pass [#mayRead] again before it is completed.
   public boolean hasYielded() {
-    return reservation == null && awaited > 0;
+    return permit == null && awaited > 0;
   }
 
   private void endArrival() {
@@ -90,10 +90,10 @@ public final class Upload {
     }
   }
 
-  private void closeReservation() {
-    if (reservation != null) {
-      reservation.close();
-      reservation = null;
+  private void closePermit() {
+    if (permit != null) {
+      permit.close();
+      permit = null;
     }
   }
 
@@ -120,9 +120,9 @@ public final class Upload {
 
   /// The client has done its part.
   public void completed() {
-    if (reservation != null && expiry == null) {
+    if (permit != null && expiry == null) {
       if (COPIES * length < awaited) {
-        reservation.shrinkTo(COPIES * length);
+        permit.shrinkTo(COPIES * length);
       }
       endArrival();
       connection.countArrived(1);
@@ -145,7 +145,7 @@ public final class Upload {
 
   /// The received bytes that are counted here already.
   public long reservedBytes() {
-    return reservation == null && !hasYielded() ? 0 : length;
+    return permit == null && !hasYielded() ? 0 : length;
   }
 
   /// Gives the memory back. The next request can follow.
@@ -158,7 +158,7 @@ public final class Upload {
       exempt(0);
     }
     endArrival();
-    closeReservation();
+    closePermit();
     if (expiry != null) {
       connection.countArrived(-1);
       expiry.cancel();

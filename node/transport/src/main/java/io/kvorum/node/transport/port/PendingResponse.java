@@ -2,7 +2,7 @@ package io.kvorum.node.transport.port;
 
 import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.http.HttpReply;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -10,14 +10,14 @@ import org.jspecify.annotations.Nullable;
 /// Sends a page. If there is no memory for it, it waits without the page, and then asks again.
 final class PendingResponse {
   private record Request(
-      HttpReply reply, Supplier<CompletableFuture<HttpAnswer>> source, Reservation room) {}
+      HttpReply reply, Supplier<CompletableFuture<HttpAnswer>> source, Permit room) {}
 
   /// Null once the client has left. Nothing counts its request then, so a slow page must not keep
   /// it.
   private @Nullable Request request;
 
   PendingResponse(HttpReply reply, Supplier<CompletableFuture<HttpAnswer>> source) {
-    request = new Request(reply, source, reply.memory().reservation());
+    request = new Request(reply, source, reply.memory().permit());
   }
 
   void ask() {

@@ -17,7 +17,7 @@ import io.grpc.Status;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.transport.limits.ConnectionMemory;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.metrics.GrpcMetrics;
 import java.io.ByteArrayInputStream;
@@ -113,7 +113,7 @@ public final class RequestDecoding {
             bytes.markSupported() ? bytes : new ByteArrayInputStream(bytes.readAllBytes());
         ParsedSize size = ParsedSize.of(type, plain);
         boolean isBulky =
-            size.objectBytes > Reservation.SMALL_BYTES || size.unknownBytes > MAX_UNKNOWN_BYTES;
+            size.objectBytes > Permit.SMALL_BYTES || size.unknownBytes > MAX_UNKNOWN_BYTES;
         return size.objectBytes > maxObjectBytes
             ? new Read.TooLarge<>()
             : new Read.Message<>(isBulky ? parseKnownFields(plain) : own.parse(plain));

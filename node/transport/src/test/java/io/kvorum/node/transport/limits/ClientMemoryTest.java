@@ -49,14 +49,14 @@ final class ClientMemoryTest {
       return this;
     }
 
-    Reservation ask(String name, long bytes) {
-      Reservation reservation = connection.reservation();
-      if (reservation.maybeTake(bytes)) {
+    Permit ask(String name, long bytes) {
+      Permit permit = connection.permit();
+      if (permit.maybeTake(bytes)) {
         events.add(name);
       } else {
-        reservation.await(bytes, () -> events.add(name), () -> events.add(name + " rejected"));
+        permit.await(bytes, () -> events.add(name), () -> events.add(name + " rejected"));
       }
-      return reservation;
+      return permit;
     }
 
     Client send(int bytes) {
@@ -68,7 +68,7 @@ final class ClientMemoryTest {
     }
 
     void sendInTurn(int bytes) {
-      Reservation chunk = connection.reservation();
+      Permit chunk = connection.permit();
       var _ = channel.closeFuture().addListener(_ -> chunk.close());
       chunk.resetForChunk();
       chunk.await(
@@ -106,13 +106,12 @@ final class ClientMemoryTest {
   @Test
   void lightClient_overtakesAGreedyOne_andSmallWorkNeverWaits() {
     var greedy = new Client();
-    Reservation first = greedy.ask("first", CAPACITY);
-    List<Reservation> more =
-        List.of(greedy.ask("a", 12 * MEBIBYTE), greedy.ask("b", 12 * MEBIBYTE));
-    Reservation light = new Client().ask("light", 13 * MEBIBYTE);
+    Permit first = greedy.ask("first", CAPACITY);
+    List<Permit> more = List.of(greedy.ask("a", 12 * MEBIBYTE), greedy.ask("b", 12 * MEBIBYTE));
+    Permit light = new Client().ask("light", 13 * MEBIBYTE);
     new Client().ask("small", ClientMemory.FREE_BYTES);
 
-    for (Reservation done : List.of(first, more.getFirst(), light)) {
+    for (Permit done : List.of(first, more.getFirst(), light)) {
       done.close();
       pass(Duration.ZERO);
     }
@@ -124,7 +123,7 @@ final class ClientMemoryTest {
   void workThatFitsOnlyWhenOthersLeave_waits_andHoldsUpNobody() {
     var crowd = new Client();
     crowd.connection.keep(CAPACITY);
-    Reservation large = new Client().connection.reservation();
+    Permit large = new Client().connection.permit();
     assertThat(large.maybeTake(8 * MEBIBYTE)).isFalse();
     assertThat(large.isTooLarge()).isFalse();
     large.awaitMore(() -> events.add("large"), null);
@@ -172,10 +171,7 @@ final class ClientMemoryTest {
   @Test
   void wholeMessage_waitsForASlowReader_andHoldsUpNobody() {
     Client slow = new Client().send(12 * MEBIBYTE);
-    new Client()
-        .connection
-        .reservation()
-        .awaitWhole(12 * MEBIBYTE, () -> events.add("whole"), null);
+    new Client().connection.permit().awaitWhole(12 * MEBIBYTE, () -> events.add("whole"), null);
     new Client().ask("light", MEBIBYTE);
     pass(Duration.ofSeconds(3));
     assertThat(events).containsExactly("light");
@@ -215,7 +211,7 @@ final class ClientMemoryTest {
   }
 
   @Test
-  void pausedUpload_yieldsItsReservation_andIsClosedOnlyIfItsBytesBlockOthers() {
+  void pausedUpload_yieldsItsPermit_andIsClosedOnlyIfItsBytesBlockOthers() {
     var writer = new Client();
     var upload = new Upload(writer.connection);
     assertThat(upload.mayRead(3 * MEBIBYTE, () -> {}, () -> {})).isTrue();
@@ -256,7 +252,7 @@ final class ClientMemoryTest {
   }
 
   @Test
-  void readerThatKeepsAReservation_isMeasuredByItsWholeResponse() {
+  void readerThatKeepsAPermit_isMeasuredByItsWholeResponse() {
     var crawling = new Client();
     crawling.ask("long", CAPACITY / 2);
     crawling.connection.owe(1_000 * MEBIBYTE);
@@ -338,7 +334,7 @@ final class ClientMemoryTest {
     proven.read(Integer.MAX_VALUE);
     proven.send(7 * MEBIBYTE);
     Client fresh = new Client().send(7 * MEBIBYTE);
-    Reservation large = new Client().connection.reservation();
+    Permit large = new Client().connection.permit();
     assertThat(large.maybeTake(12 * MEBIBYTE)).isFalse();
     large.awaitMore(() -> events.add("waiter"), null);
 
@@ -373,7 +369,7 @@ final class ClientMemoryTest {
   }
 
   private void work(RandomGenerator random) {
-    var open = new ArrayList<Reservation>();
+    var open = new ArrayList<Permit>();
     for (int step = 0; step < 300; step++) {
       Client client =
           clients.isEmpty() || random.nextInt(10) == 0
@@ -443,7 +439,7 @@ final class ClientMemoryTest {
       new Client().of("loud").sendInTurn(MEBIBYTE);
     }
     pass(Duration.ZERO);
-    Reservation large = new Client().of("quiet").connection.reservation();
+    Permit large = new Client().of("quiet").connection.permit();
     assertThat(large.maybeTake(6 * MEBIBYTE)).isFalse();
     large.awaitMore(() -> events.add("quiet"), null);
 

@@ -254,7 +254,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       @Override
       protected LeaseLeasesResponse response(Outcome.Success success) {
         var response = found.toBuilder().setHeader(header(success.revision())).build();
-        // The call outlives its reservation if the client is slow.
+        // The call outlives its permit if the client is slow.
         found = LeaseLeasesResponse.getDefaultInstance();
         return response;
       }

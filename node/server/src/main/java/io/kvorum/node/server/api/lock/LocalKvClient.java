@@ -27,7 +27,7 @@ import io.kvorum.node.server.api.watch.LocalWatch;
 import io.kvorum.node.server.api.watch.WatchHub;
 import io.kvorum.node.transport.internals.CurrentExecutor;
 import io.kvorum.node.transport.limits.ConnectionMemory;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.concurrent.CompletableFuture;
@@ -95,7 +95,7 @@ final class LocalKvClient {
 
   <R> R range(RangeRequest request, LocalWatch.Use<RangeResponse, R> use)
       throws InterruptedException {
-    Reservation memory = connection.reservation();
+    Permit memory = connection.permit();
     try {
       return use.apply(
           this.<EncodedRange>read(

@@ -191,7 +191,7 @@ final class CatchUp {
         for (Watcher watcher : page.watchers()) {
           if (watcher.place() == Place.READING) {
             if (watcher.next() <= tooWide) {
-              watcher.setWide(new OversizedRevision(tooWide, watcher.stream().reservation()));
+              watcher.setWide(new OversizedRevision(tooWide, watcher.stream().permit()));
             }
             watchers.queueRead(watcher);
           }

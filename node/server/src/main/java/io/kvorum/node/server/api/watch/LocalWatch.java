@@ -4,7 +4,7 @@ import io.grpc.Status;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.server.api.ClientIdentity;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.util.List;
@@ -23,7 +23,7 @@ public final class LocalWatch implements AutoCloseable {
   private final BlockingQueue<Unread> responses = new LinkedBlockingQueue<>();
   private volatile boolean closed;
 
-  private record Unread(WatchMessage message, Reservation memory) {}
+  private record Unread(WatchMessage message, Permit memory) {}
 
   /// Uses a response while its memory is counted. It must neither keep it nor wait for the store.
   @FunctionalInterface
@@ -44,7 +44,7 @@ public final class LocalWatch implements AutoCloseable {
   private final class Client implements WatchStream.Client {
     @Override
     public void send(WatchMessage response) {
-      Reservation memory = stream.reservation();
+      Permit memory = stream.permit();
       memory.add(response.size());
       responses.add(new Unread(response, memory));
       if (closed) {

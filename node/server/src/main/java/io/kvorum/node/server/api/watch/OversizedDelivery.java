@@ -85,7 +85,7 @@ final class OversizedDelivery {
       responses.sendWhole(watcher, events, at.memory.needed(), at.revision());
       watcher.setResumesAt(at.revision() + 1);
       watcher.stream().hold(at.memory);
-      at.memory = watcher.stream().reservation();
+      at.memory = watcher.stream().permit();
     }
   }
 }

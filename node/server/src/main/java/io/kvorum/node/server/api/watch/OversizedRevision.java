@@ -1,6 +1,6 @@
 package io.kvorum.node.server.api.watch;
 
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -12,7 +12,7 @@ final class OversizedRevision {
   private final long revision;
 
   /// The memory of the collected events.
-  Reservation memory;
+  Permit memory;
 
   private int nextSub;
   private List<EncodedEvent> collected = new ArrayList<>();
@@ -20,7 +20,7 @@ final class OversizedRevision {
   /// The client has some fragments and waits for the last.
   private boolean sentFragments;
 
-  OversizedRevision(long revision, Reservation memory) {
+  OversizedRevision(long revision, Permit memory) {
     this.revision = revision;
     this.memory = memory;
   }

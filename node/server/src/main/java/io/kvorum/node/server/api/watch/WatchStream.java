@@ -4,7 +4,7 @@ import io.grpc.Status;
 import io.kvorum.node.server.api.Login;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.ConnectionMemory;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.limits.Share;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.netty.util.concurrent.EventExecutor;
@@ -80,10 +80,10 @@ final class WatchStream {
   private @Nullable Login lastOwner;
 
   /// The memory for the events of the next flush, or the wait for it.
-  private Reservation memory;
+  private Permit memory;
 
   /// The memory that is released when the next flush is written.
-  private List<Reservation> held = List.of();
+  private List<Permit> held = List.of();
 
   private @Nullable Runnable receipt;
 
@@ -112,13 +112,13 @@ final class WatchStream {
     this.share = share;
     this.group = group;
     this.connection = connection;
-    this.memory = reservation();
+    this.memory = permit();
     this.eventLoop = eventLoop;
     this.client = client;
   }
 
-  Reservation reservation() {
-    return connection.reservation(share);
+  Permit permit() {
+    return connection.permit(share);
   }
 
   EventExecutor eventLoop() {
@@ -194,7 +194,7 @@ final class WatchStream {
   void setClosed() {
     closed = true;
     memory.close();
-    held.forEach(Reservation::close);
+    held.forEach(Permit::close);
   }
 
   boolean hasRoomForEvents() {
@@ -242,7 +242,7 @@ final class WatchStream {
   }
 
   /// Holds memory until the next flush is written.
-  void hold(Reservation reserved) {
+  void hold(Permit reserved) {
     held =
         held.isEmpty()
             ? List.of(reserved)
@@ -290,7 +290,7 @@ final class WatchStream {
       WatchStream stream,
       List<WatchMessage> responses,
       long bytes,
-      List<Reservation> memory,
+      List<Permit> memory,
       boolean hasHistory,
       @Nullable Runnable receipt) {
     /// Writes the responses, on the stream's event loop. Returns true if stalled watchers can
@@ -300,7 +300,7 @@ final class WatchStream {
         stream.client.send(response);
       }
       stream.pendingBytes.addAndGet(-bytes);
-      memory.forEach(Reservation::closeAfterWrite);
+      memory.forEach(Permit::closeAfterWrite);
       if (receipt != null) {
         receipt.run();
       }
@@ -311,7 +311,7 @@ final class WatchStream {
   Batch takeOutgoing() {
     if (memory.needed() > 0) {
       hold(memory);
-      memory = reservation();
+      memory = permit();
     }
     if (isHalfClosed && hadWatcher && watchers.isEmpty() && !closed) {
       receipt = () -> client.end(ApiError.WATCH_CANCELED.status());

@@ -22,7 +22,7 @@ import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.http.HttpReply;
 import io.kvorum.node.transport.http.HttpRequestHandler;
 import io.kvorum.node.transport.limits.ConnectionMemory;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.limits.Upload;
 import io.kvorum.node.transport.metrics.GrpcMetrics;
 import io.kvorum.node.transport.rpc.ApiError;
@@ -258,7 +258,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
       // Blanks between messages hold no memory.
       upload.release();
     }
-    if (frames.length() <= Reservation.SMALL_BYTES
+    if (frames.length() <= Permit.SMALL_BYTES
         || upload.mayRead(
             request.bodyBytes(),
             this::memoryGranted,

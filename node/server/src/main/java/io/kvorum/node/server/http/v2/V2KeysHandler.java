@@ -17,7 +17,7 @@ import io.kvorum.node.transport.http.BufferedBody;
 import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.http.HttpCall;
 import io.kvorum.node.transport.http.HttpReply;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.limits.Upload;
 import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.port.LoopRounds;
@@ -49,7 +49,7 @@ final class V2KeysHandler extends BufferedBody {
   private KeysRequest.Watch watch = new KeysRequest.Watch("/", false, false, 0);
 
   /// The memory of a response or an event, or of a change until it is applied.
-  private final Reservation memory = reply.memory().reservation();
+  private final Permit memory = reply.memory().permit();
 
   private boolean watching;
   private boolean begun;
@@ -224,7 +224,7 @@ final class V2KeysHandler extends BufferedBody {
             .backend()
             .slowReaders()
             .offer(
-                reply.memory().reservation(),
+                reply.memory().permit(),
                 0,
                 () -> {
                   Outcome outcome = found(get);

@@ -7,7 +7,7 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.proto.etcd.WatchResponse;
-import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;
@@ -147,7 +147,7 @@ final class OversizedRevisionTest {
     client.watch("k", "l", 0);
     hub.settle();
 
-    try (Reservation other = hub.memory.current().reservation()) {
+    try (Permit other = hub.memory.current().permit()) {
       other.add(ROOM_FOR_ONE * 3 / 4);
       deleteAll(hub);
       hub.settle();
@@ -173,7 +173,7 @@ final class OversizedRevisionTest {
       client.watch("k", "m", before + 1, random.nextBoolean());
       clients.add(client);
     }
-    Reservation other = hub.memory.current().reservation();
+    Permit other = hub.memory.current().permit();
     int deletedAt = random.nextInt(10);
     for (int step = 0; step < 40; step++) {
       if (step == deletedAt) {

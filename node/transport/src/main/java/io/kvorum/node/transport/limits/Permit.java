@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /// Memory from [ClientMemory] for one piece of work. It grows with the work. If it cannot, the work
 /// drops what it has, waits for its turn and starts again. So no work holds memory while it waits.
 ///
-/// One thread at a time does the work, and any thread may close the reservation.
-public final class Reservation implements ResponseBudget, AutoCloseable {
+/// One thread at a time does the work, and any thread may close the permit.
+public final class Permit implements ResponseBudget, AutoCloseable {
   /// Work up to this size takes nothing from the pool, and does not contend for its lock.
   public static final int SMALL_BYTES = 8 << 10;
 
@@ -50,14 +50,14 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
   private record Wait(
       long leastBytes, long bytes, Runnable onGrant, @Nullable Runnable onDeadline) {}
 
-  Reservation(ConnectionMemory connection, Share share) {
+  Permit(ConnectionMemory connection, Share share) {
     this.share = share;
     this.connection = connection;
     this.memory = connection.memory;
   }
 
   /// Rejects work beyond this size, even if there is memory for it.
-  public Reservation upTo(long maxBytes) {
+  public Permit upTo(long maxBytes) {
     limit = maxBytes;
     return this;
   }
@@ -147,8 +147,8 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
   }
 
   /// Gives back what it has, and waits for this many bytes, or for the most that one piece of work
-  /// can get. One of the callbacks then runs on the connection's event loop, unless the reservation
-  /// or the connection is closed first.
+  /// can get. One of the callbacks then runs on the connection's event loop, unless the permit or
+  /// the connection is closed first.
   ///
   /// @param onDeadline runs after [ClientMemory#MAX_WAIT]; null to wait without a deadline
   public void await(long bytes, Runnable onGrant, @Nullable Runnable onDeadline) {
