@@ -7,6 +7,7 @@ import io.kvorum.node.core.kv.model.NamedRecord;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.net.limits.OpenFiles;
 import io.kvorum.node.storage.rocksdb.RocksStore;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
@@ -29,8 +30,6 @@ public final class StateHolder {
   /// in a range, and for hours in a backup.
   private static final long RETIRE_TIMEOUT_MILLIS = Duration.ofDays(1).toMillis();
 
-  private static final ApplyBounds BOUNDS = ApplyBounds.within(Runtime.getRuntime().maxMemory());
-
   private final StateDirectory directory;
   private final StoreSettings settings;
   private final Consumer<StoreFailure> onFailure;
@@ -51,9 +50,10 @@ public final class StateHolder {
 
   private Opened open(Path path, Consumer<StoreFailure> listener) {
     RocksStore store = RocksStore.open(path, settings, listener);
+    var bounds = ApplyBounds.within(HeapBudget.OF_PROCESS.applyBytes(), settings.recentBytes());
     try {
       return new Opened(
-          new SecureRandom().nextLong(), path, store, KvStateMachine.open(store, BOUNDS));
+          new SecureRandom().nextLong(), path, store, KvStateMachine.open(store, bounds));
     } catch (RuntimeException | Error unusable) {
       store.close();
       throw unusable;

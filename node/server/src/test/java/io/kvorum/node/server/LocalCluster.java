@@ -380,7 +380,7 @@ public final class LocalCluster implements AutoCloseable {
 
   /// A plain gRPC server.
   private static final class TestListeners implements ClientListeners {
-    private final ClientMemory memory = ClientMemory.ofHeap(0);
+    private final ClientMemory memory = ClientMemory.ofHeap();
     private final InetSocketAddress address;
     private volatile @Nullable Server server;
     private volatile List<ServerServiceDefinition> services = List.of();

@@ -364,6 +364,12 @@ final class SimulatedMachine {
   /// Members differ in what they keep in LIVE, so that short runs meet every kind of row.
   KvStateMachine open(MemoryStore content) {
     return KvStateMachine.open(
-        content, new ApplyBounds(16 << 20, 32 << 20, 64 << 20, (int) (id.value() % 3 * 10)));
+        content,
+        new ApplyBounds(
+            16 << 20,
+            32 << 20,
+            64 << 20,
+            (int) (id.value() % 3 * 10),
+            (int) (id.value() % 2 * 1_000)));
   }
 }

@@ -37,7 +37,7 @@ public final class MemoryStore implements KvStore {
 
   private boolean closed;
   private long callsThatMustNotWait;
-  private long fileReads;
+  private long slowReads;
 
   public MemoryStore() {
     this(Content.EMPTY);
@@ -99,8 +99,8 @@ public final class MemoryStore implements KvStore {
 
   /// Pretends that nothing is cached.
   @Override
-  public synchronized long fileReads() {
-    return ++fileReads;
+  public synchronized long slowReads() {
+    return ++slowReads;
   }
 
   @Override

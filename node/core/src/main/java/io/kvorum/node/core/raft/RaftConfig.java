@@ -71,17 +71,17 @@ public record RaftConfig(
         2 * electionTicks); // a slow sync is no reason to change leaders, a dead disk is
   }
 
-  /// Returns a copy whose memory limits fit a heap of this size.
-  public RaftConfig within(long heapBytes) {
+  /// Returns a copy whose memory limits fit these parts of the heap.
+  public RaftConfig within(long raftBytes, long applyBytes) {
     return new RaftConfig(
         self,
         electionTicks,
         heartbeatTicks,
         maxAppendBytes,
         maxInFlightAppends,
-        Math.min(maxInFlightBytes, heapBytes / 8),
-        Math.min(maxUnsettledBytes, heapBytes / 8),
-        Math.min(maxApplyingBytes, heapBytes / 16), // applying holds each entry three times
+        Math.min(maxInFlightBytes, raftBytes),
+        Math.min(maxUnsettledBytes, raftBytes),
+        Math.min(maxApplyingBytes, applyBytes),
         cacheBytes,
         maxReadiesInFlight,
         maxPendingReads,

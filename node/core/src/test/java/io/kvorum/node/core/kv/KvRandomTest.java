@@ -192,9 +192,13 @@ final class KvRandomTest {
   /// Every other time so narrow that whatever has two changes is written in parts.
   private static ApplyBounds bounds(RandomGenerator random) {
     return random.nextBoolean()
-        ? new ApplyBounds(16 << 20, 32 << 20, 1 << 20, random.nextInt(40))
+        ? new ApplyBounds(16 << 20, 32 << 20, 1 << 20, random.nextInt(40), random.nextInt(5_000))
         : new ApplyBounds(
-            1 + random.nextInt(300), random.nextInt(5_000), 1 << 20, random.nextInt(4));
+            1 + random.nextInt(300),
+            random.nextInt(5_000),
+            1 << 20,
+            random.nextInt(4),
+            random.nextInt(500));
   }
 
   private static void events(ReadView view, ReferenceKv slow, RandomGenerator random) {
@@ -255,7 +259,10 @@ final class KvRandomTest {
           KvStateMachine kv = KvStateMachine.open(store, bounds);
           while (kv.appliedIndex() < log.size()) {
             int from = (int) Math.max(0, kv.appliedIndex() - random.nextInt(3));
-            int to = Math.min(log.size(), (int) kv.appliedIndex() + 1 + random.nextInt(40));
+            int to =
+                Math.min(
+                    log.size(),
+                    (int) kv.appliedIndex() + 1 + random.nextInt(40));
             Applied applied = apply(kv, log.subList(from, to));
             for (int i = from; i < to; i++) {
               Outcome outcome = applied.outcomes().get(i - from);

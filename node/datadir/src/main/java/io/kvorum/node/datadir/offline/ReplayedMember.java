@@ -12,6 +12,7 @@ import io.kvorum.node.datadir.ReadOnlyDirectory;
 import io.kvorum.node.datadir.StateDirectory;
 import io.kvorum.node.datadir.StateHolder;
 import io.kvorum.node.datadir.offline.OfflineFailure.Reason;
+import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.storage.log.DiskLog;
 import io.kvorum.node.storage.log.SegmentDirectory;
 import io.kvorum.node.storage.rocksdb.RocksStore;
@@ -76,7 +77,8 @@ record ReplayedMember(ReadView view, HardState hardState, long appliedIndex) {
 
   private static ReplayedMember replay(
       Source source, RocksStore store, @Nullable LogPosition installed, OfflineProgress progress) {
-    KvStateMachine kv = KvStateMachine.open(store, ApplyBounds.within(HEAP_BYTES));
+    KvStateMachine kv =
+        KvStateMachine.open(store, ApplyBounds.within(HeapBudget.OF_PROCESS.applyBytes(), 0));
     var applied = new LogPosition(kv.appliedTerm(), kv.appliedIndex());
     EntryApplier applier;
     try (ReadView view = kv.view()) {

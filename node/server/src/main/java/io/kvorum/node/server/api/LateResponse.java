@@ -38,6 +38,7 @@ final class LateResponse<T> extends ViewRead<T> {
       Function<Outcome.Success, T> response) {
     super(backend, client);
     this.response = response;
+    memory.admit();
   }
 
   static boolean returnsKeys(Operation operation) {

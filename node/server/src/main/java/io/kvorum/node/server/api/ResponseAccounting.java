@@ -9,6 +9,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.rpc.ApiError;
@@ -66,7 +67,7 @@ public record ResponseAccounting(ClientMemory account) implements ServerIntercep
     /// Work that can wait never takes more than the capacity, so it cannot crowd these calls out.
     boolean mayExceedLimit() {
       ClientMemory.Usage usage = account.usage();
-      return usage.reserved() + usage.unsent() < 2 * account.capacity();
+      return usage.reserved() + usage.unsent() < HeapBudget.withOverrun(account.capacity());
     }
 
     @Override

@@ -25,7 +25,7 @@ public abstract class UnaryCall<T> extends PendingCall {
 
   private final Share share;
 
-  /// The memory for the response. It is released when the call ends.
+  /// The call's permit. It is closed when the call ends.
   protected final Permit memory;
 
   /// Until when [#awaitFreshState] may find Raft full; 0 if it was not called.
@@ -50,6 +50,10 @@ public abstract class UnaryCall<T> extends PendingCall {
     this.connection = connection;
     this.share = share;
     this.memory = connection.permit(share);
+    if (client != null && !(client instanceof ServerCallStreamObserver)) {
+      // A lock must be able to remove its key.
+      memory.admit();
+    }
   }
 
   /// Whose turn the call takes.
@@ -63,8 +67,8 @@ public abstract class UnaryCall<T> extends PendingCall {
   }
 
   @Override
-  protected long callBytes() {
-    return connection.callBytes();
+  protected Permit permit() {
+    return memory;
   }
 
   /// Handles a successful answer. It responds, or ends the call with [#fail].
@@ -140,15 +144,27 @@ public abstract class UnaryCall<T> extends PendingCall {
     }
   }
 
-  /// Queues a read for other threads, or else fails the call and returns false.
+  /// Queues work for other threads, or else fails the call and returns false.
   ///
   /// @param requestBytes the size of the request, if it can be large
   protected boolean maybeQueue(Readers readers, long requestBytes, Runnable read) {
-    boolean queued = readers.offer(connection.permit(share), requestBytes, read);
+    boolean queued = readers.offer(memory, requestBytes, read);
     if (!queued) {
       fail(ApiError.TOO_MANY_REQUESTS);
     }
     return queued;
+  }
+
+  /// The same for work that is skipped if the client has left by then.
+  public void runOn(Readers threads, long requestBytes, Runnable work) {
+    maybeQueue(
+        threads,
+        requestBytes,
+        () -> {
+          if (isOpen()) {
+            work.run();
+          }
+        });
   }
 
   /// Whether the client is still waiting. A cancelled call gets no response and is not an error.

@@ -1,7 +1,6 @@
 package io.kvorum.node.server.api;
 
 import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.kv.apply.Applied;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.ArchiveCommand;
@@ -20,14 +19,15 @@ import io.kvorum.node.core.kv.store.WouldWaitException;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
+import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.server.pipeline.PendingCall;
-import io.kvorum.node.server.pipeline.StateObserver;
 import io.kvorum.node.server.pipeline.scheduling.Allowance;
 import io.kvorum.node.server.pipeline.scheduling.WriteCost;
 import io.kvorum.node.server.pipeline.scheduling.WriteScheduler;
 import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.limits.Upload;
 import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.rpc.ApiError;
@@ -42,20 +42,16 @@ import org.jspecify.annotations.Nullable;
 /// A write takes effect at most once. It is proposed again only after two answers, and both prove
 /// that it has had no effect: Raft had no room for it, or auth was enabled while it was on its way
 /// without a user.
-public final class WriteAdmission implements StateObserver {
-  private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
+public final class WriteAdmission {
 
   /// Users and roles are always in memory, and a change copies their maps.
-  private static final long MAX_ACCOUNTS_BYTES = HEAP_BYTES / 8;
+  private static final long MAX_ACCOUNTS_BYTES = HeapBudget.OF_PROCESS.accountBytes();
 
   /// New users and roles end here. A rotation or a narrower prefix adds before it deletes, and gets
   /// the rest.
-  private static final long MAX_NEW_ACCOUNTS_BYTES = HEAP_BYTES / 10;
+  private static final long MAX_NEW_ACCOUNTS_BYTES = MAX_ACCOUNTS_BYTES / 5 * 4;
 
   private static final int MAX_ADDITION_BYTES = 64 << 10;
-
-  /// Enough for the largest batches, and half of what Raft takes.
-  private static final long LONE_WINDOW_BYTES = Math.min(16 << 20, HEAP_BYTES / 16);
 
   private final Backend backend;
   private final RaftStatus raft;
@@ -119,7 +115,7 @@ public final class WriteAdmission implements StateObserver {
     this.maxRequestBytes = maxRequestBytes;
     this.space = space;
     this.standby = standby;
-    scheduler = new WriteScheduler<>(LONE_WINDOW_BYTES, backend.memory().capacity());
+    scheduler = new WriteScheduler<>(HeapBudget.OF_PROCESS.raftBytes());
   }
 
   /// Proposes the command for the current call, or rejects it.
@@ -155,9 +151,9 @@ public final class WriteAdmission implements StateObserver {
     proposeAll(scheduler.tick(allowance, writtenBytes, isServing));
   }
 
-  /// Whether no write needs a tick.
+  /// Whether the next tick may come late.
   public boolean isIdle() {
-    return scheduler.isEmpty();
+    return scheduler.isIdle();
   }
 
   /// Ends the writes that wait for their turn. None of them will be applied.
@@ -171,14 +167,6 @@ public final class WriteAdmission implements StateObserver {
     tick(Allowance.UNLIMITED, 0, false);
   }
 
-  @Override
-  public void applied(Applied applied) {
-    applied.writes().writers().forEach(writer -> scheduler.sawWriter(writer.toString()));
-  }
-
-  @Override
-  public void restored(ReadView view) {}
-
   private void proposeAll(List<Write> started) {
     List<Write> next = started;
     while (!next.isEmpty()) {
@@ -186,7 +174,7 @@ public final class WriteAdmission implements StateObserver {
       for (Write write : next) {
         ApiError rejection = write.rejectionAtDequeue();
         if (rejection != null) {
-          successors.addAll(scheduler.finish(write.ticket(), 0, 0, 0));
+          successors.addAll(scheduler.finish(write.ticket(), 0, 0));
           write.fail(rejection);
         } else {
           write.propose();
@@ -204,6 +192,7 @@ public final class WriteAdmission implements StateObserver {
     private byte[] entry = {};
 
     private WriteScheduler.@Nullable Ticket<Write> ticket;
+    private Permit.@Nullable Queued queued;
 
     /// The caller, if the entry names none because auth was disabled.
     private ClientIdentity.@Nullable Credentials unnamed;
@@ -282,6 +271,11 @@ public final class WriteAdmission implements StateObserver {
     }
 
     private boolean maybeEstimate(Command command) {
+      if (command instanceof Command.Put put && !put.ignoreValue()) {
+        var cost = new WriteCost(WriteCost.Kind.storing(quotaCost), entry.length, quotaCost, 0, 0);
+        ticket = new WriteScheduler.Ticket<>(this, call.share(), cost);
+        return true;
+      }
       try (ReadView view = backend.retainView()) {
         estimate(command, view);
         return true;
@@ -350,13 +344,17 @@ public final class WriteAdmission implements StateObserver {
     }
 
     private void enqueue() {
+      queued = call.memory.maybeQueue(entry.length);
+      if (queued == null) {
+        answer(new Answer.TooManyRequests());
+        return;
+      }
       enter(State.QUEUED);
       switch (scheduler.offer(ticket())) {
         case STARTS -> proposeAll(List.of(this));
         case WAITS_IN_QUEUE -> {}
         case WAITS_FOR_SPACE ->
             Protection.SPACE_WAIT.record(call.share(), "a write waits for space");
-        case REJECTED -> answer(new Answer.TooManyRequests());
       }
     }
 
@@ -390,11 +388,6 @@ public final class WriteAdmission implements StateObserver {
     }
 
     @Override
-    protected long callBytes() {
-      return call.callBytes();
-    }
-
-    @Override
     protected void stored(long bytes, long copied) {
       copiedBytes = copied;
       storedBytes = bytes;
@@ -410,13 +403,7 @@ public final class WriteAdmission implements StateObserver {
       }
       // A write that has timed out may still be applied.
       long stored = answer instanceof Answer.TimedOut ? ticket().cost.storedBytes() : storedBytes;
-      long returned =
-          switch (answer) {
-            case Answer.Applied(Outcome.OperationSuccess done) -> bytes(done);
-            case Answer.Applied(Outcome.AnswerOmitted _) -> maxRequestBytes;
-            case Answer _ -> 0;
-          };
-      proposeAll(scheduler.finish(ticket(), stored, copiedBytes, returned));
+      proposeAll(scheduler.finish(ticket(), stored, copiedBytes));
       if (unnamed != null
           && answer instanceof Answer.Applied(Outcome.Unauthorized(AuthRejection reason))
           && reason == AuthRejection.USER_EMPTY
@@ -460,6 +447,10 @@ public final class WriteAdmission implements StateObserver {
     private void enter(State next) {
       Invariant.check(next.mayFollow(state), "a write goes through its states in order", next);
       state = next;
+      if (queued != null && next != State.QUEUED && next != State.PROPOSED) {
+        queued.close();
+        queued = null;
+      }
     }
 
     WriteScheduler.Ticket<Write> ticket() {

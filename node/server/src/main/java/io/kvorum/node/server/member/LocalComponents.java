@@ -63,8 +63,8 @@ final class LocalComponents {
     this.raftStage = raftStage;
     self = new MemberId(config.identity().memberId());
     NodeConfig.Timing timing = config.timing();
-    slowReaders = new Readers("slow-reader-", SLOW_READERS, memory);
-    diskReaders = new Readers("disk-reader-", DISK_READERS, memory);
+    slowReaders = new Readers("slow-reader-", SLOW_READERS);
+    diskReaders = new Readers("disk-reader-", DISK_READERS);
     watchReader =
         Executors.newSingleThreadExecutor(
             Thread.ofPlatform().name("watch-reader").daemon().factory());

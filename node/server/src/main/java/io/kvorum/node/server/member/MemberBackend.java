@@ -18,7 +18,6 @@ import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.server.api.ApiErrors;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.Readers;
-import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.watch.WatchSource;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.pipeline.LatestView;
@@ -26,7 +25,6 @@ import io.kvorum.node.server.pipeline.MemberEvents;
 import io.kvorum.node.server.pipeline.PendingCall;
 import io.kvorum.node.server.pipeline.Proposer;
 import io.kvorum.node.server.pipeline.RaftStage;
-import io.kvorum.node.server.pipeline.WaitingRequests;
 import io.kvorum.node.server.pipeline.space.MemberDisk;
 import io.kvorum.node.server.pipeline.space.SpaceGuard;
 import io.kvorum.node.server.status.LocalStatus;
@@ -52,7 +50,6 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
   /// Far more than the kubelet and load balancers send at a time.
   private static final int MAX_HELD_PROBES = 100;
 
-  private final WaitingRequests waiting;
   private final MemberConfig config;
   private final Parts parts;
   private final RaftStatus raft;
@@ -83,7 +80,6 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
     this.config = config;
     this.raft = raft;
     this.parts = parts;
-    waiting = new WaitingRequests(parts.memory().capacity());
   }
 
   /// Publishes the replica's state. Runs on the Raft loop.
@@ -159,11 +155,7 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
 
   @Override
   public void submit(Request request) {
-    if (request.caller() instanceof UnaryCall<?> call && !call.maybeWaitIn(waiting)) {
-      call.fail(ApiError.TOO_MANY_REQUESTS);
-    } else {
-      parts.raftStage().submit(request);
-    }
+    parts.raftStage().submit(request);
   }
 
   @Override

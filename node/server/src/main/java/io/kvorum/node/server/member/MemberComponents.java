@@ -94,6 +94,7 @@ final class MemberComponents {
     local.hub.start();
     Timers.every(housekeeping, 1, TimeUnit.SECONDS, heap::poll);
     pipeline.logTrimmer.start(housekeeping);
+    Runnable ticked = ticker.get();
     local.raftStage.start(
         new RaftStage.Running(
             pipeline.replica(events),
@@ -101,7 +102,10 @@ final class MemberComponents {
             pipeline.apply::appliedIndex,
             local.backend::publish,
             pipeline::flush,
-            ticker.get()));
+            () -> {
+              ticked.run();
+              api.space.maybeWake(api.admission, pipeline.log.gauges());
+            }));
     var leaseDriver =
         new LeaseDriver(
             local.raftStage,
@@ -120,9 +124,15 @@ final class MemberComponents {
     long progressMillis =
         Math.clamp(config.timing().watchProgressInterval().toMillis() / 10, 10, 10_000);
     Timers.every(loop, progressMillis, TimeUnit.MILLISECONDS, local.hub::notifyProgress);
-    Timers.every(loop, SWEEP_MILLIS, TimeUnit.MILLISECONDS, local.hub::sweep);
-    Timers.every(loop, SWEEP_MILLIS, TimeUnit.MILLISECONDS, local.authentication::sweep);
-    Timers.every(loop, SWEEP_MILLIS, TimeUnit.MILLISECONDS, peers.tokenPoll::readAll);
+    Timers.every(
+        loop,
+        SWEEP_MILLIS,
+        TimeUnit.MILLISECONDS,
+        () -> {
+          local.hub.sweep();
+          local.authentication.sweep();
+          peers.tokenPoll.readAll();
+        });
     AutoCompactor.start(
         config.limits().retention(), local.raft, storage.views, local.backend, loop);
     new ArchiveDriver(local.raft, storage.views, local.backend, peers.network.leaderClient())

@@ -17,6 +17,7 @@ import io.kvorum.node.core.replica.ReplicaEvents;
 import io.kvorum.node.core.replica.SnapshotOffer;
 import io.kvorum.node.core.replica.Stages;
 import io.kvorum.node.datadir.StateHolder;
+import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.server.api.auth.OpenPeerPortWarning;
 import io.kvorum.node.server.api.lease.LeaseObserver;
 import io.kvorum.node.server.cluster.revisionclock.ArchiveDriver;
@@ -39,10 +40,6 @@ final class PipelineComponents {
 
   /// A learner or follower that is a few seconds behind at full load is not sent a snapshot.
   private static final int MAX_PENDING_REQUESTS = 20_000;
-
-  /// Pending proposals may use one part in this many of the heap. The log's cache and messages hold
-  /// further copies.
-  private static final int PENDING_SHARE_OF_HEAP = 8;
 
   private static final int MAX_UNAPPLIED_ENTRIES = 20_000;
 
@@ -120,7 +117,7 @@ final class PipelineComponents {
   }
 
   private List<StateObserver> observers(ApiComponents api) {
-    var observers = new ArrayList<StateObserver>(List.of(local.hub, api.admission));
+    var observers = new ArrayList<StateObserver>(List.of(local.hub));
     observers.addAll(local.authentication.observers());
     if (config.peers().isOpen()) {
       observers.add(new OpenPeerPortWarning());
@@ -137,7 +134,7 @@ final class PipelineComponents {
     var consensus =
         new Raft(
             RaftConfig.standard(local.self, timing.electionTicks(), 1)
-                .within(Runtime.getRuntime().maxMemory()),
+                .within(HeapBudget.OF_PROCESS.raftBytes(), HeapBudget.OF_PROCESS.applyBytes()),
             storage.recovered.restored(),
             storage.recovered.log().log(),
             new SplittableRandom(new SecureRandom().nextLong()));
@@ -153,7 +150,7 @@ final class PipelineComponents {
             timing.hastensFirstElection(),
             ticks(HEALTH_MILLIS),
             MAX_PENDING_REQUESTS,
-            Runtime.getRuntime().maxMemory() / PENDING_SHARE_OF_HEAP,
+            HeapBudget.OF_PROCESS.raftBytes(),
             MAX_UNAPPLIED_ENTRIES,
             limits.maxLearners(),
             limits.strictReconfiguration(),

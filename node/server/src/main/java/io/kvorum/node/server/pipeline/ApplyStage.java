@@ -59,6 +59,9 @@ public final class ApplyStage {
   /// report before this stage runs out of work.
   private static final long REPORT_AFTER_BYTES = 1 << 20;
 
+  /// Reading the CPU clock is a system call, so the Raft loop times one batch in this many.
+  private static final int BATCHES_PER_SAMPLE = 17;
+
   private final Mailbox<ApplyWork> mailbox = new Mailbox<>(Integer.MAX_VALUE);
   private final Wiring wiring;
   private final ResponseBatch answers;
@@ -83,6 +86,7 @@ public final class ApplyStage {
   private volatile ReadAheadThreads readAhead;
   private long bytesSinceReport;
   private long threadCpuNanos;
+  private long batchesAtOnce;
 
   private volatile long appliedIndex;
   private volatile Cluster cluster;
@@ -128,7 +132,12 @@ public final class ApplyStage {
   }
 
   private boolean wantsPrevious(Bytes key) {
-    return wiring.observers().stream().anyMatch(observer -> observer.wantsPrevious(key));
+    for (StateObserver observer : wiring.observers()) {
+      if (observer.wantsPrevious(key)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   public void start() {
@@ -190,12 +199,19 @@ public final class ApplyStage {
     return switch (work) {
       case ApplyWork.Entries entries -> {
         long start = System.nanoTime();
-        long cpuBefore = THREADS.getCurrentThreadCpuTime();
+        boolean isSample = batchesAtOnce++ % BATCHES_PER_SAMPLE == 0;
+        long cpuBefore = isSample ? THREADS.getCurrentThreadCpuTime() : 0;
         EntryApplier.Batch batch = applier.maybeApplyAtOnce(entries.entries());
         if (batch != null) {
           announce(entries, batch, start);
         }
-        wiring.cpuNanos().add(THREADS.getCurrentThreadCpuTime() - cpuBefore);
+        if (isSample) {
+          wiring
+              .cpuNanos()
+              .add(
+                  Math.min(batchesAtOnce, BATCHES_PER_SAMPLE)
+                      * (THREADS.getCurrentThreadCpuTime() - cpuBefore));
+        }
         yield batch != null;
       }
       case ApplyWork.Reads reads -> {

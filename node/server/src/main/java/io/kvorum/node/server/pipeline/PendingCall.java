@@ -6,6 +6,7 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Caller;
+import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.transport.internals.CurrentExecutor;
 import io.kvorum.node.transport.limits.Permit;
 import io.netty.util.concurrent.EventExecutor;
@@ -17,17 +18,14 @@ import org.jspecify.annotations.Nullable;
 /// the same batch.
 public abstract class PendingCall implements Caller {
   /// A batch's responses are bounded, but batches may be applied faster than a loop answers them.
-  private static final long MAX_RESPONSE_BYTES = Runtime.getRuntime().maxMemory() / 6;
+  private static final long MAX_RESPONSE_BYTES = HeapBudget.OF_PROCESS.applyBytes();
 
   private static final AtomicLong RESPONSE_BYTES = new AtomicLong();
 
   private final EventExecutor eventLoop;
   private long responseBytes;
   private @Nullable Answer answer;
-  private @Nullable WaitingRequests waitsIn;
-  private int countedBytes;
-  private @Nullable WaitingRequests callWaitsIn;
-  private long countedCallBytes;
+  private Permit.@Nullable Queued queued;
 
   /// Binds the call to the current event loop. Without one, the answer arrives on a stage's thread,
   /// so [#answered] must be short.
@@ -50,31 +48,16 @@ public abstract class PendingCall implements Caller {
     return 0;
   }
 
-  /// Counts its request until it is answered; false if there is no room.
-  public boolean maybeWaitIn(WaitingRequests waiting) {
-    int bytes = requestBytes();
-    if (!waiting.maybeAdd(bytes)) {
-      return false;
-    }
-    waitsIn = waiting;
-    countedBytes = bytes;
-    return true;
+  /// The permit that counts the request until it is answered; null if none has to.
+  protected @Nullable Permit permit() {
+    return null;
   }
 
-  /// What a client's call holds beside its request; 0 for the member's own.
-  protected long callBytes() {
-    return 0;
-  }
-
-  /// Like [#maybeWaitIn], for [#callBytes].
-  boolean maybeCountIn(WaitingRequests calls) {
-    long bytes = callBytes();
-    if (!calls.maybeAdd(bytes)) {
-      return false;
-    }
-    callWaitsIn = calls;
-    countedCallBytes = bytes;
-    return true;
+  /// Returns false if its permit rejects it.
+  boolean maybeQueue() {
+    Permit permit = permit();
+    queued = permit == null ? null : permit.maybeQueue(requestBytes());
+    return permit == null || queued != null;
   }
 
   /// The [io.kvorum.node.transport.limits.Share#group] in whose turn it is answered.
@@ -89,14 +72,6 @@ public abstract class PendingCall implements Caller {
   void settle(Answer settled) {
     Invariant.check(answer == null, "a request is answered once");
     answer = settled;
-    if (waitsIn != null) {
-      waitsIn.remove(countedBytes);
-      waitsIn = null;
-    }
-    if (callWaitsIn != null) {
-      callWaitsIn.remove(countedCallBytes);
-      callWaitsIn = null;
-    }
     if (settled instanceof Answer.Applied(Outcome.OperationSuccess done)) {
       long bytes = bytes(done);
       responseBytes = bytes > Permit.SMALL_BYTES ? bytes : 0;
@@ -144,6 +119,10 @@ public abstract class PendingCall implements Caller {
     }
     Answer settled = answer;
     answer = null;
+    if (queued != null) {
+      queued.close();
+      queued = null;
+    }
     stopWaiting();
     answered(settled);
   }

@@ -35,9 +35,6 @@ public final class RaftStage {
   private final Mailbox<Request> requests = new Mailbox<>(MAX_QUEUED_REQUESTS);
   private final Mailbox<Input> inputs = new Mailbox<>(Integer.MAX_VALUE);
 
-  /// Without a quorum, calls stay until their timeout, even if their clients have left.
-  private final WaitingRequests calls = new WaitingRequests(Runtime.getRuntime().maxMemory() / 4);
-
   private final AtomicBoolean failed = new AtomicBoolean();
   private final ResponseBatch answers;
 
@@ -91,7 +88,7 @@ public final class RaftStage {
 
   /// Hands a request to the replica, from any thread.
   public void submit(Request request) {
-    boolean fits = !(request.caller() instanceof PendingCall call) || call.maybeCountIn(calls);
+    boolean fits = !(request.caller() instanceof PendingCall call) || call.maybeQueue();
     switch (fits ? requests.offer(request) : Mailbox.Offer.FULL) {
       case FIRST -> {
         if (failed.get()) {

@@ -18,7 +18,7 @@ final class ReadersTest {
   void endlessReadsOfOneTenant_leaveAThreadToAnother() throws InterruptedException {
     var end = new CompletableFuture<Boolean>();
     var served = new CountDownLatch(1);
-    try (var readers = new Readers("reader-", 2, memory)) {
+    try (var readers = new Readers("reader-", 2)) {
       while (readers.offer(of("loud"), 100_000, end::join)) {}
 
       assertThat(readers.offer(of("quiet"), 100_000, served::countDown)).isTrue();
@@ -40,7 +40,7 @@ final class ReadersTest {
     var others = new AtomicLong();
     var queued = new CompletableFuture<Boolean>();
     var served = new CompletableFuture<Long>();
-    try (var readers = new Readers("reader-", 1, memory, clock::get, cpu::get)) {
+    try (var readers = new Readers("reader-", 1, clock::get, cpu::get)) {
       offer(
           readers,
           "own",

@@ -50,7 +50,7 @@ final class WaitingKvCallsTest {
   private final KvStateMachine kv = KvStateMachine.open(new MemoryStore());
   private final ClientMemory memory = new ClientMemory(4 << 20);
   private final Permit others = memory.current().permit();
-  private final Readers readers = new Readers("test-", 1, memory);
+  private final Readers readers = new Readers("test-", 1);
   private final List<Request.Proposal> proposed = new ArrayList<>();
   private final List<ReadView> views = new CopyOnWriteArrayList<>();
   private final Backend member =

@@ -154,15 +154,13 @@ final class RocksOptions implements AutoCloseable {
   }
 
   /// An index holds the common prefix of neighboring keys, so with long keys it can be as large as
-  /// the data. Its entries share their prefixes, a partition has room for several, and the cache
-  /// may evict all of it.
+  /// the data. A partition has room for several entries, and the cache may evict all of it.
   private static void fitLongKeys(ColumnFamilyOptions family, StoreSettings settings) {
     family.setTargetFileSizeBase(
         Math.min(family.targetFileSizeBase(), settings.blockCacheBytes() / FILES_PER_CACHE));
     var table = (BlockBasedTableConfig) family.tableFormatConfig();
     family.setTableFormatConfig(
         table
-            .setIndexBlockRestartInterval(table.blockRestartInterval())
             .setMetadataBlockSize(LONG_KEYS_BLOCK_BYTES)
             .setPinTopLevelIndexAndFilter(false)
             .setPinL0FilterAndIndexBlocksInCache(false));

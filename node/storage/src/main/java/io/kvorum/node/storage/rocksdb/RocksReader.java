@@ -6,6 +6,7 @@ import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.WouldWaitException;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Holder;
 import org.rocksdb.ReadOptions;
@@ -21,6 +22,10 @@ final class RocksReader implements KvStore.Snapshot {
   /// Passing more deleted rows than this counts as waiting.
   private static final long MAX_SKIPPED_ROWS = 1_000;
 
+  /// A row in the kernel's cache takes less, and one on a disk more.
+  private static final long SLOW_READ_NANOS = 100_000;
+
+  final AtomicLong slowReads = new AtomicLong();
   private final RocksStore store;
   private final boolean mayWait;
   private final @Nullable Snapshot snapshot;
@@ -96,7 +101,11 @@ final class RocksReader implements KvStore.Snapshot {
         }
         return found.getValue();
       }
+      long began = System.nanoTime();
       byte[] row = store.db().get(store.family(space), options, key);
+      if (System.nanoTime() - began > SLOW_READ_NANOS) {
+        slowReads.incrementAndGet();
+      }
       // Some releases of RocksDB return an empty value when the row's file is not open.
       if (!mayWait && row != null && row.length == 0) {
         throw new WouldWaitException();

@@ -234,13 +234,8 @@ public final class RocksStore implements KvStore {
   }
 
   @Override
-  public long fileReads() {
-    users.enter();
-    try {
-      return Thread.currentThread().isVirtual() ? 0 : db.getPerfContext().getBlockReadCount();
-    } finally {
-      users.leave();
-    }
+  public long slowReads() {
+    return latest.slowReads.get();
   }
 
   static boolean isIncomplete(RocksDBException e) {

@@ -73,6 +73,11 @@ public record StoreSettings(
     this(blockCacheBytes, unflushedBytes, DEFAULT_OPEN_FILES, _ -> {}, () -> false);
   }
 
+  /// The state machine's cache of recently written keys. It comes on top of the block cache.
+  public int recentBytes() {
+    return (int) (Math.min(blockCacheBytes, DEFAULT.blockCacheBytes) / 2);
+  }
+
   /// Returns a copy with another limit on open files.
   public StoreSettings withMaxOpenFiles(int files) {
     return new StoreSettings(blockCacheBytes, unflushedBytes, files, beforeWriting, awaitRoom);

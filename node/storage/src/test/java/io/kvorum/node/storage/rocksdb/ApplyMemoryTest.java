@@ -101,7 +101,7 @@ final class ApplyMemoryTest {
     private Workload(RocksStore store, int seed) {
       this.store = store;
       random = new SplittableRandom(seed);
-      kv = KvStateMachine.open(store, ApplyBounds.within(HEAP_BYTES));
+      kv = KvStateMachine.open(store, ApplyBounds.within(HEAP_BYTES / 16, 1 << 20));
       keyBytes = seed >= CASES ? size() : seed < 4 ? REQUEST_BYTES : 0;
       value =
           "v".repeat(Math.min(REQUEST_BYTES - keyBytes, seed >= CASES ? size() : REQUEST_BYTES));

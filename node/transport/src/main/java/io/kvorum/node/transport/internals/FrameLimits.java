@@ -43,8 +43,9 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
 
   private static final int HEADER_BYTES = 64;
 
-  /// The flow-control window of a whole connection, however small that of its streams is.
-  private static final int CONNECTION_WINDOW_BYTES = 1 << 20;
+  /// The flow-control window of a whole connection, as large as etcd's gets. Those of its streams
+  /// bound the memory.
+  private static final int CONNECTION_WINDOW_BYTES = 16 << 20;
 
   private final Function<ChannelHandlerContext, ChannelHandler> timeSlices;
   private final Http2Connection connection;
@@ -153,7 +154,6 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
       account.sawHead(headBytes);
       long bytes = ConnectionMemory.CALL_BYTES + headBytes;
       account.keep(bytes);
-      account.received(bytes);
       int watches = WATCH.contentEquals(headers.path()) ? 1 : 0;
       watchStreams += watches;
       stream.<Runnable>setProperty(

@@ -127,7 +127,7 @@ public final class Http2Requests extends Http2FrameListenerDecorator {
     CharSequence type = headers.get(CONTENT_TYPE);
     return !exchanges.containsKey(streamId)
         && (headers.method() == null
-            || (type != null && AsciiString.of(type).toString().startsWith(GRPC_TYPE)));
+            || (type != null && AsciiString.of(type).startsWith(GRPC_TYPE)));
   }
 
   private void received(

@@ -2,7 +2,7 @@ package io.kvorum.node.transport.limits;
 
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.net.background.Timers;
-import io.kvorum.node.net.limits.RequestLimit;
+import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.transport.logging.Protection;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.GlobalEventExecutor;
@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// The one pool of the memory that a process holds for its clients, whatever their protocol.
 ///
@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
 /// |---|---|---|
 /// | reserved | a large request; a response that is being built | the work waits for its turn |
 /// | unsent | responses and events that a client has not taken | a connection that takes none is closed |
-/// | kept | streams, small requests, watchers, leases | less is left for the other two |
+/// | kept | open calls, the work of cancelled ones, watchers, leases | less is left for the other two |
 ///
-/// Small work needs no permit, so it never waits. If there is so much of it that the pool is over
+/// Small work reserves nothing, so it never waits. If there is so much of it that the pool is over
 /// its limit by a third, the tenant that holds most loses a connection. All methods are
 /// thread-safe.
 public final class ClientMemory {
@@ -37,11 +37,8 @@ public final class ClientMemory {
   /// Work is rejected when it has waited this long. kube-apiserver gives its requests as long.
   public static final Duration MAX_WAIT = Duration.ofMinutes(1);
 
-  /// When work has waited this long, stalled connections are closed sooner.
-  private static final Duration URGENT_WAIT = Duration.ofSeconds(15);
-
-  /// The heap that a process needs for its own work.
-  private static final long OWN_BYTES = 46 << 20;
+  /// After this long, work that is too large just now lets no more others pass.
+  private static final Duration MAX_PARKED = Duration.ofSeconds(15);
 
   /// A connection that holds no more than this is not to blame for an overrun.
   private static final long LIGHT_CLIENT_BYTES = 512 << 10;
@@ -54,7 +51,7 @@ public final class ClientMemory {
   private final long capacity;
   private final LongSupplier nanos;
   private final Executor later;
-  final HeapBreaker breaker;
+  private final BooleanSupplier isHeapFull;
   private final List<LongSupplier> keptByOthers = new CopyOnWriteArrayList<>();
   private final ConnectionMemory own = new ConnectionMemory(this, null);
 
@@ -76,8 +73,8 @@ public final class ClientMemory {
   /// The reserved and unsent bytes, by [Share#group].
   private final Amounts inTransit = new Amounts();
 
-  /// The group that holds most of the room while another has waited long. It gets no more.
-  private @Nullable Object blocking;
+  /// The queued work of cancelled calls, by [Permit#sender].
+  private final Amounts abandoned = new Amounts();
 
   private long reserved;
   private long unsent;
@@ -86,48 +83,38 @@ public final class ClientMemory {
   /// What slow connections held at the last check; 0 while no work waits.
   private long slow;
 
-  /// When the queue last moved, or began.
-  private long queueMovedNanos;
-
-  /// Whether the queue has stood still for [#URGENT_WAIT], and has not been empty since.
-  private boolean isStuck;
-
   private boolean isCheckScheduled;
   private volatile boolean full;
 
+  /// Whether [#admits] may reject anything.
+  private volatile boolean isCrowded;
+
   /// @param capacity in bytes
   public ClientMemory(long capacity) {
-    this(capacity, HeapBreaker.disabled());
+    this(capacity, () -> false);
   }
 
-  private ClientMemory(long capacity, HeapBreaker breaker) {
+  private ClientMemory(long capacity, BooleanSupplier isHeapFull) {
     this(
         capacity,
         System::nanoTime,
         check ->
             Timers.forClient(
                 GlobalEventExecutor.INSTANCE, CHECK_MILLIS, TimeUnit.MILLISECONDS, check),
-        breaker);
+        isHeapFull);
   }
 
   /// @param later runs the next check of waiting work, after a pause
-  ClientMemory(long capacity, LongSupplier nanos, Executor later, HeapBreaker breaker) {
-    this.breaker = breaker;
+  ClientMemory(long capacity, LongSupplier nanos, Executor later, BooleanSupplier isHeapFull) {
+    this.isHeapFull = isHeapFull;
     this.capacity = capacity;
     this.nanos = nanos;
     this.later = later;
   }
 
-  /// Returns a pool of half of the heap. A byte may be on the heap and in a network buffer at once,
-  /// and the JVM allows as much for those buffers as for the heap.
-  public static ClientMemory ofHeap(int maxMessageBytes) {
-    long heap = Runtime.getRuntime().maxMemory();
-    long half = (heap - OWN_BYTES) / 2;
-    // A larger request takes the whole account, and so has the heap to itself.
-    long request = Math.min(maxMessageBytes, RequestLimit.OF_PROCESS.replicatedBytes());
-    return new ClientMemory(
-        Math.max(half, Upload.COPIES * request),
-        new HeapBreaker(heap, LiveHeap::bytesIfAbove, System::nanoTime));
+  /// Returns the pool of [HeapBudget#clientBytes].
+  public static ClientMemory ofHeap() {
+    return new ClientMemory(HeapBudget.OF_PROCESS.clientBytes(), HeapGrowth::isNearlyFull);
   }
 
   public long capacity() {
@@ -143,7 +130,6 @@ public final class ClientMemory {
   public void open(Channel channel) {
     var connection = new ConnectionMemory(this, channel);
     channel.attr(ConnectionMemory.OF_CHANNEL).set(connection);
-    channel.pipeline().addFirst(connection.new Input());
     synchronized (this) {
       connections.add(connection);
     }
@@ -184,7 +170,7 @@ public final class ClientMemory {
   }
 
   private long allKept() {
-    long bytes = kept;
+    long bytes = kept + abandoned.total();
     for (LongSupplier other : keptByOthers) {
       bytes += other.getAsLong();
     }
@@ -203,16 +189,30 @@ public final class ClientMemory {
 
   // ---- Permits
 
+  /// Whether a new call may queue work. A sender's cancelled calls must leave as much of the pool
+  /// free as they take, and large requests end when open calls fill it.
+  boolean admits(Object sender, long requestBytes) {
+    if (!isCrowded) {
+      return true;
+    }
+    synchronized (this) {
+      return abandoned.of(sender) <= Math.max(FREE_BYTES, capacity - abandoned.total())
+          && (requestBytes <= FREE_BYTES || kept <= capacity);
+    }
+  }
+
+  /// Counts the queued work of a cancelled call. A negative number ends that.
+  void abandon(Object sender, long bytes) {
+    change(() -> abandoned.add(sender, bytes));
+  }
+
   /// @param wasGranted whether the work may pass those that wait
   synchronized boolean maybeTake(Permit work, long bytes, boolean wasGranted) {
     ConnectionMemory connection = work.connection;
     boolean taken =
         !connection.isGone
             && (isFree(connection, bytes)
-                || ((wasGranted || queue.size() == 0)
-                    && fits(bytes)
-                    && !hasItsShare(connection)
-                    && !work.share.group().equals(blocking))
+                || ((wasGranted || queue.size() == 0) && fits(bytes) && !hasItsShare(connection))
                 || fitsReserve(work.share, bytes));
     if (taken) {
       take(work, bytes);
@@ -245,8 +245,9 @@ public final class ClientMemory {
             > Math.max(FREE_BYTES, free / SHARES);
   }
 
+  /// If the heap fills although the pool does not, large work runs one piece at a time.
   private boolean fits(long bytes) {
-    return reserved + unsent + bytes <= room();
+    return reserved + unsent + bytes <= room() && (reserved == 0 || !isHeapFull.getAsBoolean());
   }
 
   synchronized void take(Permit work, long bytes) {
@@ -260,7 +261,7 @@ public final class ClientMemory {
 
   /// Whether a permit would be too large even if all other clients left.
   synchronized boolean isEverTooLarge(long bytes) {
-    return bytes > Math.max(capacity - allKept() + kept, capacity / 4) / 8 * 7;
+    return bytes > Math.max(capacity - allKept() + kept + abandoned.total(), capacity / 4) / 8 * 7;
   }
 
   void enqueue(Permit permit) {
@@ -279,8 +280,14 @@ public final class ClientMemory {
 
   private boolean mustStandAside(Permit permit) {
     return hasItsShare(permit.connection)
-        || permit.share.group().equals(blocking)
-        || (permit.leastBytes() > largest() && !permit.waitedForRoom);
+        || (permit.leastBytes() > largestFor(permit) && !permit.waitedForRoom);
+  }
+
+  /// Work that has waited long counts on the memory of slow clients too. They free it, or stall.
+  private long largestFor(Permit permit) {
+    return now() - permit.sinceNanos() < MAX_PARKED.toNanos()
+        ? largest()
+        : Math.max(largest(), Math.min(permit.leastBytes(), room() / 8 * 7));
   }
 
   private void maybeUnpark(Permit permit) {
@@ -300,16 +307,14 @@ public final class ClientMemory {
   void change(Runnable change) {
     List<Runnable> told;
     synchronized (this) {
-      boolean wasEmpty = queue.size() == 0;
       change.run();
-      int passed = granted.size();
       for (Permit next = queue.peek(); next != null; next = queue.peek()) {
         if (mustStandAside(next)) {
           queue.cancel(next.share, next);
           parked.add(next);
           continue;
         }
-        long bytes = Math.min(next.wanted(), largest());
+        long bytes = Math.min(next.wanted(), largestFor(next));
         if (!maybeTake(next, bytes, true) && !next.connection.isGone) {
           break;
         }
@@ -318,13 +323,9 @@ public final class ClientMemory {
           granted.add(next.grant(bytes));
         }
       }
-      if (queue.size() > 0 && (wasEmpty || granted.size() > passed)) {
-        queueMovedNanos = now();
-      }
-      isStuck &= queue.size() > 0;
-      full = !fits(0);
+      full = reserved + unsent > room();
+      isCrowded = kept + abandoned.total() > capacity / 2;
       slow = waiting.isEmpty() ? 0 : slow;
-      blocking = waiting.isEmpty() ? null : blocking;
       if (!waiting.isEmpty() && !isCheckScheduled) {
         isCheckScheduled = true;
         later.execute(this::check);
@@ -341,7 +342,6 @@ public final class ClientMemory {
     change(() -> {
       isCheckScheduled = false;
       long now = now();
-      isStuck |= queue.size() > 0 && now - queueMovedNanos >= URGENT_WAIT.toNanos();
       for (Permit overdue :
           waiting.stream()
               .takeWhile(each -> now - each.sinceNanos() >= MAX_WAIT.toNanos())
@@ -354,70 +354,52 @@ public final class ClientMemory {
             });
       }
       waiting.forEach(each -> each.maybeRecordWait(now));
-      blocking = blockingGroup(now);
       for (Permit large : List.copyOf(parked)) {
         large.waitedForRoom =
-            large.leastBytes() > largest() && now - large.sinceNanos() >= MAX_WAIT.toNanos();
+            large.leastBytes() > largestFor(large)
+                && now - large.sinceNanos() >= MAX_WAIT.toNanos();
         maybeUnpark(large);
       }
-      if (!waiting.isEmpty()) {
-        closeStalled(now - waiting.getFirst().sinceNanos() >= URGENT_WAIT.toNanos());
-      }
+      closeStalled();
       slow = heldBySlowClients();
-      if (blocking != null) {
-        // The room that was just made must not go back to that group at the next check.
-        List.copyOf(parked).forEach(this::maybeUnpark);
-      }
     });
     rejected.forEach(Runnable::run);
-  }
-
-  /// Work that waits for its own client, or has no proven user, is no reason to stop a group.
-  private @Nullable Object blockingGroup(long now) {
-    Object heaviest = inTransit.largest();
-    boolean blocks =
-        inTransit.of(heaviest) > room() / 2
-            && waiting.stream()
-                .takeWhile(each -> now - each.sinceNanos() >= URGENT_WAIT.toNanos())
-                .anyMatch(each ->
-                    each.share.isProven()
-                        && !each.share.group().equals(heaviest)
-                        && !hasItsShare(each.connection));
-    return blocks ? heaviest : null;
   }
 
   /// A connection with waiting chunks counts too, because it fills again what it frees.
   private long heldBySlowClients() {
     return Stream.concat(
-            connections.stream().filter(each -> each.progress.isSlow()),
+            connections.stream().filter(ConnectionMemory::isSlow),
             waiting.stream().filter(each -> each.isForChunks).map(each -> each.connection))
         .distinct()
         .mapToLong(ConnectionMemory::inTransit)
         .sum();
   }
 
-  /// Stalled connections may keep a quarter of the room, if all waiting work fits beside them. A
-  /// client that works through its own buffers looks stalled from here.
-  private void closeStalled(boolean isUrgent) {
+  /// Closes stalled connections, the largest first, while the work of others waits. They may keep a
+  /// quarter of the room, if that work fits beside them.
+  private void closeStalled() {
+    long wanted =
+        waiting.stream()
+            .filter(each -> !each.connection.isStalled())
+            .mapToLong(Permit::wanted)
+            .max()
+            .orElse(0);
+    if (wanted == 0) {
+      return;
+    }
     List<ConnectionMemory> stalled =
         connections.stream()
-            .filter(each ->
-                each.progress.isStalled(isUrgent)
-                    || (isStuck && each.progress.isCrawling())
-                    || (each.share().group().equals(blocking) && each.progress.isSlow()))
+            .filter(ConnectionMemory::isStalled)
             .sorted(Comparator.comparingLong(ConnectionMemory::blocked).reversed())
             .toList();
     long room = room();
-    long wanted = waiting.stream().mapToLong(Permit::wanted).max().orElse(0);
     long excess =
         stalled.stream().mapToLong(ConnectionMemory::blocked).sum()
             - Math.clamp((room - wanted) / 2, room / 16, room / 4);
     for (int i = 0; excess > 0; i++) {
       excess -= stalled.get(i).blocked();
-      close(
-          stalled.get(i),
-          Protection.SLOW_CLIENT,
-          "it has stopped reading or sending while others wait");
+      close(stalled.get(i), Protection.SLOW_CLIENT, "it hardly reads or sends while others wait");
     }
   }
 
@@ -436,23 +418,11 @@ public final class ClientMemory {
               .ifPresent(this::maybeUnpark);
         }
       }
-      while (unsent + allKept() > capacity / 3 * 4 && kept + unsent > capacity / 3) {
+      while (unsent + allKept() > HeapBudget.withOverrun(capacity)
+          && kept + unsent > capacity / 3) {
         closeHeaviestOrNewest();
       }
     });
-  }
-
-  /// Closes the connections of the senders that the breaker has just blocked.
-  void closeBlocked() {
-    change(() ->
-        connections.stream()
-            .filter(each -> breaker.blocks(each.sender()))
-            .toList()
-            .forEach(each ->
-                close(
-                    each,
-                    Protection.MEMORY_FULL,
-                    "the heap is nearly full, and no other client has sent as much lately")));
   }
 
   /// If no connection holds much, there are too many. Those that were there first then stay.

@@ -9,10 +9,8 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufHolder;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
-import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.netty.util.concurrent.ImmediateEventExecutor;
@@ -20,7 +18,6 @@ import java.net.SocketAddress;
 import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -42,13 +39,17 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// Smaller changes are not reported, so that most requests avoid the shared lock.
   static final long STEP_BYTES = 16 << 10;
 
-  private static final long INPUT_STEP_BYTES = 64 << 10;
-
   /// Longer writes are split, so that a slow client's progress shows.
   private static final int SLICE_BYTES = 128 << 10;
 
-  /// Thousands of clients may be stalled for days.
-  private static final long STALLED_TICK_MILLIS = 1_000;
+  /// A client's time passes in ticks of its event loop, so a busy member blames it for no delay.
+  static final long TICK_MILLIS = 100;
+
+  /// A client is slow if it has not moved a tenth of its bytes in this time.
+  static final int SLOW_TICKS = 20;
+
+  /// After this time it is stalled. A shorter pause may be its garbage collector, or lost packets.
+  private static final int STALL_TICKS = 100;
 
   private static final long RETRY_MILLIS = 10;
   private static final long KEPT_BYTES_PER_MILLI = 64 << 10;
@@ -57,7 +58,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   private final @Nullable Channel channel;
 
   private final Share alone = Share.of(this);
-  private final Share unproven;
+  final Share unproven;
 
   /// The share of the last call with a proven user.
   private volatile @Nullable Share proven;
@@ -65,9 +66,6 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   private volatile Share share;
 
   private volatile long largestHeadBytes;
-
-  /// The input that the breaker has yet to count. A new connection counts as one step.
-  private long uncountedInput = INPUT_STEP_BYTES;
 
   private long kept;
   private long unsent;
@@ -86,12 +84,11 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// The permits of requests that have arrived, and whose streams are open.
   private int arrivedRequests;
 
-  /// The part of `kept` that is no reason to close this connection.
-  private final AtomicLong exempted = new AtomicLong();
+  /// The ticks of the client's turn, and the bytes, since it last moved a tenth.
+  private volatile int ticks;
 
-  final ClientProgress progress = new ClientProgress();
+  private long movedBytes;
   private boolean isTicking;
-  private long tickBeganNanos;
 
   /// Whether `kept` may include a part of a large request.
   private volatile boolean isUploading;
@@ -114,38 +111,6 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     this.channel = channel;
     unproven = Share.ofAddress(remote(), this);
     share = unproven;
-  }
-
-  /// Whom the [HeapBreaker] blames: the proven tenant or user, else the address.
-  Object sender() {
-    Share now = share;
-    return now.isProven() ? now.owner() : unproven.owner();
-  }
-
-  /// Counts the bytes that arrive, whatever their protocol.
-  final class Input extends ChannelInboundHandlerAdapter {
-    @Override
-    public void channelRead(ChannelHandlerContext ctx, Object message) {
-      if (message instanceof ByteBuf buffer) {
-        received(buffer.readableBytes());
-      }
-      ctx.fireChannelRead(message);
-    }
-  }
-
-  /// Counts input for the [HeapBreaker]. Closes the connection if its sender is blocked.
-  public void received(long bytes) {
-    if (memory.breaker.blocks(sender())) {
-      close();
-      return;
-    }
-    uncountedInput += bytes;
-    if (uncountedInput >= INPUT_STEP_BYTES) {
-      if (memory.breaker.received(sender(), uncountedInput)) {
-        memory.closeBlocked();
-      }
-      uncountedInput = 0;
-    }
   }
 
   /// Returns the memory of a connection that a [ConnectionLimit] has accepted.
@@ -212,9 +177,13 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return isMemoryAmple() ? Math.min(bytes, memory.capacity() / 16) : ClientMemory.FREE_BYTES;
   }
 
-  /// Whether the client has stopped, as decided when others cannot wait much longer. Thread-safe.
+  /// Whether the client has moved less than a tenth of its bytes in ten seconds. Thread-safe.
   public boolean isStalled() {
-    return progress.isStalled(true);
+    return ticks >= STALL_TICKS;
+  }
+
+  boolean isSlow() {
+    return ticks >= SLOW_TICKS;
   }
 
   /// Null for callers in this process.
@@ -226,7 +195,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return channel == null ? ByteBufAllocator.DEFAULT : channel.alloc();
   }
 
-  /// Counts memory that needs no permit. A negative number releases it.
+  /// Counts memory that is not reserved. A negative number releases it.
   public void keep(long bytes) {
     kept += bytes;
     changed();
@@ -239,14 +208,9 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     }
   }
 
-  /// The most that one of its calls holds beside its request. A queue that keeps cancelled calls
-  /// must count this, because the connection no longer does. Thread-safe.
-  public long callBytes() {
+  /// The most that one of its calls holds beside its request. Thread-safe.
+  long callBytes() {
     return CALL_BYTES + largestHeadBytes;
-  }
-
-  void exempt(long bytes) {
-    exempted.addAndGet(bytes);
   }
 
   /// Counts reserved memory that the client has yet to fill. A negative number ends that.
@@ -271,7 +235,18 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
 
   /// Notes that the client has sent or taken bytes.
   void moved(long bytes) {
-    progress.moved(bytes, unsent + awaited + owed);
+    movedBytes += bytes;
+    if (movedBytes >= (unsent + awaited + owed) / 10) {
+      progressed();
+      followStall();
+    }
+  }
+
+  private void progressed() {
+    movedBytes = 0;
+    if (ticks > 0) {
+      ticks = 0;
+    }
   }
 
   /// A short response that is not taken keeps its request's memory, or its own.
@@ -281,41 +256,25 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
 
   private void tick() {
     isTicking = false;
-    progress.tick();
-    if (hasJustMoved()) {
-      moved(0);
-    }
+    int before = ticks;
+    ticks = before + 1;
     followStall();
-  }
-
-  /// On a slow link a write or a frame takes many seconds, so this asks the kernel. It sends data
-  /// only while the client's TCP and HTTP/2 windows let it.
-  private boolean hasJustMoved() {
-    if (!(channel instanceof EpollSocketChannel socket) || !socket.isOpen()) {
-      return false;
-    }
-    var tcp = socket.tcpInfo();
-    long millis = TimeUnit.NANOSECONDS.toMillis(memory.now() - tickBeganNanos);
-    return (unsent > 0 && tcp.lastDataSent() <= millis)
-        || (awaited > 0 && tcp.lastDataRecv() <= millis);
   }
 
   private void followStall() {
     if (!isClientsTurn()) {
       if (owed == 0) {
-        progress.endTurn();
+        progressed();
       }
-    } else if (!isTicking && channel != null && channel.isOpen()) {
+    } else if (!isTicking && !isStalled() && channel != null && channel.isOpen()) {
       isTicking = true;
-      tickBeganNanos = memory.now();
-      schedule(
-          this::tick, progress.isStalled(false) ? STALLED_TICK_MILLIS : ClientProgress.TICK_MILLIS);
+      schedule(this::tick, TICK_MILLIS);
     }
   }
 
   private void changed() {
     followStall();
-    if (Math.abs(kept - lastKept) >= STEP_BYTES
+    if (Math.abs(kept - lastKept) >= STEP_BYTES + kept / 8
         || Math.abs(unsent - lastUnsent) >= STEP_BYTES
         || (unsent == 0 && lastUnsent > 0)) {
       lastKept = kept;
@@ -403,9 +362,9 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return inTransit() + (isUploading ? reportedKept : 0);
   }
 
-  /// How much closing this connection would help.
+  /// How much closing this connection would help. What it is taking leaves by itself.
   double weight() {
-    return reportedKept - exempted.get() + reportedUnsent * progress.blame();
+    return reportedKept + reportedUnsent * (ticks + 1.0) / STALL_TICKS;
   }
 
   /// Bypasses the handlers, which would wait for the streams to end.

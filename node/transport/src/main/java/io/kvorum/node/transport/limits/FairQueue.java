@@ -127,16 +127,6 @@ public final class FairQueue<T> {
     return owners.size;
   }
 
-  /// The number of an owner's items from one connection.
-  public int size(Share share) {
-    return lane(share).size;
-  }
-
-  /// The number of an owner's items from all its connections.
-  public int sizeOfOwner(Share share) {
-    return owner(share).size;
-  }
-
   private Lane<Level<SequencedMap<T, Share>>> owner(Share share) {
     return owners.lanes.computeIfAbsent(share.owner(), _ -> new Lane<>(new Level<>()));
   }

@@ -1,5 +1,9 @@
 package io.kvorum.node.transport.limits;
 
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryPoolMXBean;
+import java.lang.management.MemoryUsage;
+import java.util.Objects;
 import java.util.function.LongSupplier;
 
 /// Triggers a garbage collection before the heap grows far, and shrinks the heap after a peak.
@@ -54,6 +58,19 @@ public final class HeapGrowth {
         Runtime.getRuntime()::totalMemory,
         answers,
         System::gc);
+  }
+
+  /// Whether the last collections have left seven eighths of this process's heap in use.
+  static boolean isNearlyFull() {
+    Runtime heap = Runtime.getRuntime();
+    long limit = heap.maxMemory() / 8 * 7;
+    return heap.totalMemory() - heap.freeMemory() > limit
+        && ManagementFactory.getMemoryPoolMXBeans().stream()
+                .map(MemoryPoolMXBean::getCollectionUsage)
+                .filter(Objects::nonNull)
+                .mapToLong(MemoryUsage::getUsed)
+                .sum()
+            > limit;
   }
 
   /// Checks the heap size. Call it about once a second.

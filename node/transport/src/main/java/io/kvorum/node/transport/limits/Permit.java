@@ -1,14 +1,22 @@
 package io.kvorum.node.transport.limits;
 
+import io.grpc.Context;
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.transport.logging.Protection;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// Memory from [ClientMemory] for one piece of work. It grows with the work. If it cannot, the work
-/// drops what it has, waits for its turn and starts again. So no work holds memory while it waits.
+/// What one call, or one message of a stream, may hold of [ClientMemory].
+///
+/// A permit admits its call once, and travels with the work. The connection counts an open call,
+/// and the permit counts the work that stays queued after a cancellation. So no queue has a limit
+/// in bytes.
+///
+/// It grows for a large message. If it cannot, the work drops what it has, waits for its turn and
+/// starts again. So no work holds memory while it waits.
 ///
 /// One thread at a time does the work, and any thread may close the permit.
 public final class Permit implements ResponseBudget, AutoCloseable {
@@ -26,6 +34,8 @@ public final class Permit implements ResponseBudget, AutoCloseable {
   final ConnectionMemory connection;
   final Share share;
   private final ClientMemory memory;
+  private final Context context = Context.current();
+  private boolean isAdmitted;
 
   /// The size of the work so far.
   private long needed;
@@ -54,6 +64,63 @@ public final class Permit implements ResponseBudget, AutoCloseable {
     this.share = share;
     this.connection = connection;
     this.memory = connection.memory;
+  }
+
+  /// Counts the call's work while it is in a queue. An open call takes no lock of the pool for
+  /// that.
+  ///
+  /// @param requestBytes the size of the request, if it can be large
+  /// @return null if the call is rejected, which is possible only at its first queue
+  public @Nullable Queued maybeQueue(long requestBytes) {
+    isAdmitted = isAdmitted || memory.admits(sender(), requestBytes);
+    if (!isAdmitted) {
+      return null;
+    }
+    var queued = new Queued(connection.callBytes() + requestBytes);
+    if (ConnectionMemory.OF_CALL.get(context) == null) {
+      // Nothing will tell whether the client has left.
+      queued.cancelled(context);
+    } else {
+      context.addListener(queued, Runnable::run);
+    }
+    return queued;
+  }
+
+  /// Admits a part of a call that is admitted itself.
+  public void admit() {
+    isAdmitted = true;
+  }
+
+  /// The authenticated tenant or user, else the address. A new connection does not change it.
+  Object sender() {
+    return (share.isProven() ? share : connection.unproven).owner();
+  }
+
+  /// Work in a queue. Whoever takes it out closes this, once.
+  public final class Queued implements Context.CancellationListener, AutoCloseable {
+    private final long bytes;
+
+    /// Set by the cancellation or the close, whichever comes first.
+    private final AtomicBoolean hasEnded = new AtomicBoolean();
+
+    private Queued(long bytes) {
+      this.bytes = bytes;
+    }
+
+    @Override
+    public void cancelled(Context call) {
+      if (!hasEnded.getAndSet(true)) {
+        memory.abandon(sender(), bytes);
+      }
+    }
+
+    @Override
+    public void close() {
+      context.removeListener(this);
+      if (hasEnded.getAndSet(true)) {
+        memory.abandon(sender(), -bytes);
+      }
+    }
   }
 
   /// Rejects work beyond this size, even if there is memory for it.

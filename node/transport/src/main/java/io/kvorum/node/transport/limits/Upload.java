@@ -19,14 +19,10 @@ public final class Upload {
   private final ConnectionMemory connection;
   private @Nullable Permit permit;
   private Timers.@Nullable Timer expiry;
-  private Timers.@Nullable Timer exemptionTimer;
   private Timers.@Nullable Timer paceCheck;
   private long length;
   private long kept;
   private long awaited;
-
-  /// The part of `kept` that is the member's fault, because it is slow to answer.
-  private long exempted;
 
   public Upload(ConnectionMemory connection) {
     this.connection = connection;
@@ -74,7 +70,7 @@ public final class Upload {
                 keep(length);
               }
             },
-            ClientProgress.SLOW_TICKS * ClientProgress.TICK_MILLIS);
+            ConnectionMemory.SLOW_TICKS * ConnectionMemory.TICK_MILLIS);
   }
 
   /// Whether it must pass [#mayRead] again before it is completed.
@@ -133,14 +129,7 @@ public final class Upload {
   private void expire() {
     long bytes = length;
     release();
-    exempt(bytes);
     keep(bytes);
-    exemptionTimer = connection.schedule(() -> exempt(0), ClientMemory.MAX_WAIT.toMillis());
-  }
-
-  private void exempt(long bytes) {
-    connection.exempt(bytes - exempted);
-    exempted = bytes;
   }
 
   /// The received bytes that are counted here already.
@@ -152,11 +141,6 @@ public final class Upload {
   public void release() {
     length = 0;
     keep(0);
-    if (exemptionTimer != null) {
-      exemptionTimer.cancel();
-      exemptionTimer = null;
-      exempt(0);
-    }
     endArrival();
     closePermit();
     if (expiry != null) {

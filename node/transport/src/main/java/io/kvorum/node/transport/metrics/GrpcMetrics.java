@@ -148,17 +148,13 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
   /// Clients control the version header, so only a limited number of well-formed values become
   /// labels.
   private void count(Method method, @Nullable String version) {
-    boolean known = version != null && VERSION.matcher(version).matches();
-    List<String> labels =
-        List.of(
-            method.labels[0].equals("unary") ? "unary" : "stream",
-            known && version != null ? version : "unknown");
-    LongAdder count = clients.get(labels);
+    String type = method.labels[0].equals("unary") ? "unary" : "stream";
+    String given = version == null ? "unknown" : version;
+    LongAdder count = clients.get(List.of(type, given));
     if (count == null) {
-      boolean full = clients.size() >= MAX_CLIENT_VERSIONS;
+      boolean isLabel = clients.size() < MAX_CLIENT_VERSIONS && VERSION.matcher(given).matches();
       count =
-          clients.computeIfAbsent(
-              full ? List.of(labels.getFirst(), "unknown") : labels, _ -> new LongAdder());
+          clients.computeIfAbsent(List.of(type, isLabel ? given : "unknown"), _ -> new LongAdder());
     }
     count.increment();
   }

@@ -109,7 +109,7 @@ public final class LoopRounds {
       slice.run();
     } finally {
       // A time slice within this one has been counted already.
-      spentNanos = Math.max(spentNanos, before + System.nanoTime() - began);
+      charge(Math.max(0, before + System.nanoTime() - began - spentNanos));
     }
   }
 
@@ -118,9 +118,11 @@ public final class LoopRounds {
     return spentNanos >= roundNanos;
   }
 
-  /// Counts the length of a time slice.
+  /// Counts the length of a time slice. The next round begins even if nobody waits for it, so a
+  /// loop with idle time queues nothing.
   void charge(long nanos) {
     spentNanos += nanos;
+    scheduleRound();
   }
 
   /// Queues a time slice for a later round.
@@ -130,7 +132,7 @@ public final class LoopRounds {
   }
 
   private void scheduleRound() {
-    if (!scheduled && queue.size() > 0) {
+    if (!scheduled && (queue.size() > 0 || isRoundOver())) {
       scheduled = true;
       // A scheduled task runs after the loop's I/O. A plain task would run before it.
       Timers.forClient(loop, 0, TimeUnit.NANOSECONDS, this::runRound);
@@ -138,9 +140,8 @@ public final class LoopRounds {
   }
 
   private void runRound() {
-    scheduled = false;
     spentNanos = 0;
-    long cpuAtStart = cpuNanos.getAsLong();
+    long cpuAtStart = queue.size() > 0 ? cpuNanos.getAsLong() : 0;
     try {
       for (int left = queue.size(); left > 0 && !isRoundOver(); left--) {
         Slice slice = queue.remove();
@@ -155,6 +156,7 @@ public final class LoopRounds {
         queue.spent(slice.owner, nanos);
       }
     } finally {
+      scheduled = false;
       scheduleRound();
     }
   }

@@ -101,7 +101,7 @@ public final class Ports {
     this.tls = tls;
     this.limits = limits;
     this.timeouts = timeouts;
-    this.memory = ClientMemory.ofHeap(limits.maxMessageBytes());
+    this.memory = ClientMemory.ofHeap();
     this.connections = new ConnectionLimit("clients", OpenFiles.ofProcess().ofClients(), memory);
   }
 

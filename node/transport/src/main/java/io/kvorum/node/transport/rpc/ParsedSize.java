@@ -12,37 +12,27 @@ public final class ParsedSize {
   /// An operation of a transaction is two messages.
   public static final int MESSAGE_BYTES = 64;
 
-  private static final int UNKNOWN_FIELD_BYTES = 512;
   private static final int BUFFER_BYTES = 128;
 
   /// Protobuf's own limit.
   private static final int MAX_DEPTH = 100;
 
-  /// Their bytes, without keys and values.
-  long objectBytes;
-
-  /// The length of the unknown fields.
-  long unknownBytes;
-
   private ParsedSize() {}
 
-  /// Measures a request. It resets the stream, which must be in memory.
-  static ParsedSize of(Descriptor type, InputStream request) throws IOException {
+  /// Returns their bytes, without keys and values. It resets the stream, which must be in memory.
+  static long of(Descriptor type, InputStream request) throws IOException {
     int length = request.available();
     request.mark(length);
-    var size = new ParsedSize();
     try {
-      size.objectBytes =
-          size.ofFields(type, CodedInputStream.newInstance(request, BUFFER_BYTES), 0);
+      return ofFields(type, CodedInputStream.newInstance(request, BUFFER_BYTES), 0);
     } catch (IOException _) {
-      size.objectBytes = (long) length * UNKNOWN_FIELD_BYTES;
+      return (long) length * MESSAGE_BYTES;
     } finally {
       request.reset();
     }
-    return size;
   }
 
-  private long ofFields(Descriptor type, CodedInputStream in, int depth) throws IOException {
+  private static long ofFields(Descriptor type, CodedInputStream in, int depth) throws IOException {
     long bytes = 0;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       int wireType = WireFormat.getTagWireType(tag);
@@ -64,13 +54,8 @@ public final class ParsedSize {
             field.getType() == FieldDescriptor.Type.FIXED64 ? length / Long.BYTES : length;
         bytes += elements * MESSAGE_BYTES;
       } else {
-        bytes +=
-            field == null || !isKnown
-                ? UNKNOWN_FIELD_BYTES
-                : field.isRepeated() ? MESSAGE_BYTES : 0;
-        int start = in.getTotalBytesRead();
+        bytes += field == null || !isKnown || field.isRepeated() ? MESSAGE_BYTES : 0;
         boolean _ = in.skipField(tag);
-        unknownBytes += isKnown ? 0 : in.getTotalBytesRead() - start;
       }
     }
     return bytes;

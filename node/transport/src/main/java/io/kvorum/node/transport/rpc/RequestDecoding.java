@@ -1,5 +1,6 @@
 package io.kvorum.node.transport.rpc;
 
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.Message;
@@ -40,7 +41,7 @@ public final class RequestDecoding {
   private static final long BATCH_OBJECT_BYTES = 16 << 20;
 
   /// Enough for the options of a newer client.
-  private static final int MAX_UNKNOWN_BYTES = 256;
+  private static final int MAX_UNKNOWN_BYTES = 32;
 
   private RequestDecoding() {}
 
@@ -111,27 +112,36 @@ public final class RequestDecoding {
         }
         InputStream plain =
             bytes.markSupported() ? bytes : new ByteArrayInputStream(bytes.readAllBytes());
-        ParsedSize size = ParsedSize.of(type, plain);
-        boolean isBulky =
-            size.objectBytes > Permit.SMALL_BYTES || size.unknownBytes > MAX_UNKNOWN_BYTES;
-        return size.objectBytes > maxObjectBytes
+        // No byte makes more than one object, so a short request needs no measuring.
+        boolean isShort = plain.available() <= maxObjectBytes / ParsedSize.MESSAGE_BYTES;
+        return !isShort && ParsedSize.of(type, plain) > maxObjectBytes
             ? new Read.TooLarge<>()
-            : new Read.Message<>(isBulky ? parseKnownFields(plain) : own.parse(plain));
+            : new Read.Message<>(parseKnownFields(plain));
       } catch (IOException | RuntimeException unreadable) {
         Throwable cause = unreadable.getCause() == null ? unreadable : unreadable.getCause();
         return new Read.Unreadable<>(String.valueOf(cause.getMessage()));
       }
     }
 
-    /// A waiting call keeps its request, and unknown fields take far more than is reserved for
-    /// them.
+    /// Drops unknown fields unless they are few. They take far more memory than their length.
     private Q parseKnownFields(InputStream bytes) throws IOException {
-      return own instanceof MethodDescriptor.PrototypeMarshaller<Q> typed
-              && typed.getMessagePrototype() instanceof Message prototype
-          ? typed
-              .getMessageClass()
-              .cast(DiscardUnknownFieldsParser.wrap(prototype.getParserForType()).parseFrom(bytes))
-          : own.parse(bytes);
+      if (!(own instanceof MethodDescriptor.PrototypeMarshaller<Q> typed
+          && typed.getMessagePrototype() instanceof Message prototype)) {
+        return own.parse(bytes);
+      }
+      int length = bytes.available();
+      bytes.mark(length);
+      var input =
+          CodedInputStream.newInstance(bytes, Math.clamp(length, Long.BYTES, Permit.SMALL_BYTES));
+      Message known =
+          DiscardUnknownFieldsParser.wrap(prototype.getParserForType()).parseFrom(input);
+      input.checkLastTagWas(0);
+      int unknownBytes = length - known.getSerializedSize();
+      if (unknownBytes <= 0 || unknownBytes > MAX_UNKNOWN_BYTES) {
+        return typed.getMessageClass().cast(known);
+      }
+      bytes.reset();
+      return own.parse(bytes);
     }
   }
 

@@ -26,9 +26,10 @@ final class ClientMemoryTest {
   private static final byte[] ZEROS = new byte[16 * MEBIBYTE];
 
   private long nowNanos;
+  private boolean isHeapFull;
   private final List<Runnable> checks = new ArrayList<>();
   private final ClientMemory memory =
-      new ClientMemory(CAPACITY, () -> nowNanos, checks::add, HeapBreaker.disabled());
+      new ClientMemory(CAPACITY, () -> nowNanos, checks::add, () -> isHeapFull);
   private final List<Client> clients = new ArrayList<>();
   private final List<String> events = new ArrayList<>();
 
@@ -89,11 +90,11 @@ final class ClientMemoryTest {
 
   private void pass(Duration time) {
     nowNanos += time.toNanos();
-    for (long tick = Math.min(200, time.toMillis() / ClientProgress.TICK_MILLIS);
+    for (long tick = Math.min(200, time.toMillis() / ConnectionMemory.TICK_MILLIS);
         tick > 0;
         tick--) {
       for (Client client : clients) {
-        client.channel.advanceTimeBy(ClientProgress.TICK_MILLIS, TimeUnit.MILLISECONDS);
+        client.channel.advanceTimeBy(ConnectionMemory.TICK_MILLIS, TimeUnit.MILLISECONDS);
         client.channel.runPendingTasks();
       }
     }

@@ -1,6 +1,7 @@
 package io.kvorum.node.core.kv.apply;
 
 import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.store.RecentVersions;
 import io.kvorum.node.core.kv.store.Rows;
 
 /// Memory limits for applying a batch. A single delete may change more than fits in the heap. The
@@ -11,9 +12,11 @@ import io.kvorum.node.core.kv.store.Rows;
 /// @param eventBytes the limit for a batch's events; beyond it, watchers read them from history
 /// @param answerBytes the limit for a batch's responses; a response beyond it is omitted
 /// @param inlineBytes the largest value that is copied into LIVE, where a range reads it faster
-public record ApplyBounds(int writeBytes, long eventBytes, long answerBytes, int inlineBytes) {
+/// @param cacheBytes the capacity of [RecentVersions]
+public record ApplyBounds(
+    int writeBytes, long eventBytes, long answerBytes, int inlineBytes, int cacheBytes) {
   public ApplyBounds(int writeBytes, long eventBytes, long answerBytes) {
-    this(writeBytes, eventBytes, answerBytes, Rows.INLINE_BYTES);
+    this(writeBytes, eventBytes, answerBytes, Rows.INLINE_BYTES, 0);
   }
 
   public ApplyBounds {
@@ -21,10 +24,14 @@ public record ApplyBounds(int writeBytes, long eventBytes, long answerBytes, int
         writeBytes > 0 && eventBytes >= 0 && answerBytes >= 0, "bounds of applying", writeBytes);
   }
 
-  /// Returns bounds that fit a heap of this size.
-  public static ApplyBounds within(long heapBytes) {
+  /// Returns bounds of which each fits in this much of the heap.
+  public static ApplyBounds within(long bytes, int cacheBytes) {
     return new ApplyBounds(
-        (int) Math.min(16 << 20, heapBytes / 16), Math.min(32 << 20, heapBytes / 8), heapBytes / 8);
+        (int) Math.min(16 << 20, bytes),
+        Math.min(32 << 20, bytes),
+        bytes,
+        Rows.INLINE_BYTES,
+        cacheBytes);
   }
 
   /// Whether a portion of a large deletion is complete. The values of its keys are not read.

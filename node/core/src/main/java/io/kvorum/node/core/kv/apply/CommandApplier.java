@@ -14,7 +14,6 @@ import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.Lease;
-import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.Quota;
 import io.kvorum.node.core.kv.model.RecordChange;
@@ -172,7 +171,6 @@ final class CommandApplier implements Access.Leases {
     Access access = Access.of(accounts, identity);
     if (rejection == null && accounts.enabled()) {
       rejection = rejectionByAccounts(command, access);
-      noteWriter(command, identity.user(), access.tenant());
     }
     if (rejection != null) {
       return rejection;
@@ -207,15 +205,6 @@ final class CommandApplier implements Access.Leases {
       case V2Command v2 -> change(v2, entry);
       case Command.OnBehalf _ -> throw Invariant.unreachable("the identity was taken off");
     };
-  }
-
-  private void noteWriter(Command command, String user, @Nullable Tenant tenant) {
-    if (!user.isEmpty()
-        && (command instanceof Operation
-            || command instanceof Command.LeaseGrant
-            || command instanceof Command.LeaseRevoke)) {
-      workspace.writeCounts.writers.add(tenant == null ? user : tenant.prefix());
-    }
   }
 
   private Outcome.@Nullable Failure rejectionByAccounts(Command command, Access access) {

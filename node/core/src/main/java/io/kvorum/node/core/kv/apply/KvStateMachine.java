@@ -29,7 +29,7 @@ public final class KvStateMachine {
   public static final int MAX_FEATURE_LEVEL = CommandCodec.FORMAT_VERSION;
 
   /// Large enough for any response that a test or tool needs.
-  private static final ApplyBounds DEFAULT_BOUNDS = ApplyBounds.within(512 << 20);
+  private static final ApplyBounds DEFAULT_BOUNDS = ApplyBounds.within(64 << 20, 0);
 
   private final KvStore store;
   private final ApplyBounds bounds;
@@ -119,7 +119,7 @@ public final class KvStateMachine {
   public ReadView view() {
 
     var facts = new ReadView.Facts(alarms, accounts);
-    return new ReadView(store.snapshot(), state, facts, counts);
+    return new ReadView(store.snapshot(), state, facts, counts, readAhead.recent.view());
   }
 
   /// Applies consecutive entries, in one atomic write unless they change too much. The batch may

@@ -11,6 +11,7 @@ import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.kv.read.HistoryRow;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
+import io.kvorum.node.core.kv.store.RecentVersions;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import java.util.ArrayDeque;
@@ -30,9 +31,9 @@ import org.jspecify.annotations.Nullable;
 /// their reads. So the entries are mere hints, and need not be committed.
 ///
 /// Another thread costs more than a cached row. So keys are read ahead only on credit, which each
-/// read from a file earns.
+/// slow read earns.
 public final class ReadAhead {
-  private static final int KEYS_PER_FILE_READ = 32;
+  private static final int KEYS_PER_SLOW_READ = 16;
   private static final int MAX_CREDIT = 4_096;
 
   /// No further entry is decoded while this many keys wait.
@@ -85,12 +86,16 @@ public final class ReadAhead {
   /// The keys whose events need the previous value.
   volatile KeyFilter previousWanted = KeyRange.ALL;
 
-  /// Confined to the applier.
-  private long applierFileReads;
+  /// The keys that need no read.
+  final RecentVersions recent;
+
+  /// The slow reads that have earned their credit.
+  private volatile long slowReads;
 
   ReadAhead(KvStore store, ApplyBounds bounds) {
     this.store = store;
     maxBytes = bounds.writeBytes();
+    recent = new RecentVersions(bounds.cacheBytes());
   }
 
   /// Sets what is called when a further reader may find work.
@@ -124,19 +129,24 @@ public final class ReadAhead {
       if (CommandCodec.read(entry.data()) instanceof CommandCodec.Content.Valid(Command command)) {
         collect(command, (key, needsValue) -> needed.merge(key, needsValue, Boolean::logicalOr));
       }
+      needed.entrySet().removeIf(each -> isCached(each.getKey(), each.getValue()));
       register(entry.index(), needed);
     }
     Read read = maybeStartRead();
     if (read != null) {
       wakeReaders.run();
-      long before = store.fileReads();
       byte[] row = store.latest().get(Space.LIVE, read.key.array());
       StoredVersion version = row == null ? null : Rows.live(row);
       if (version != null && read.needsValue && version.valueLength() <= MAX_VALUE_BYTES) {
         version = HistoryRow.maybeWithValue(store.latest(), version);
       }
-      finish(read, version, store.fileReads() - before);
+      finish(read, version);
     }
+  }
+
+  private boolean isCached(Bytes key, boolean needsValue) {
+    StoredVersion cached = recent.find(key);
+    return cached != null && !(needsValue && cached.lacksValue());
   }
 
   private synchronized Committed.@Nullable CommandEntry maybeStartDecoding() {
@@ -195,8 +205,8 @@ public final class ReadAhead {
     return read == null || read.isOvertaken ? null : read;
   }
 
-  private synchronized void finish(Read read, @Nullable StoredVersion version, long fileReads) {
-    earn(fileReads);
+  private synchronized void finish(Read read, @Nullable StoredVersion version) {
+    earn();
     if (readBytes < maxBytes / 4 && read.equals(reads.get(read.key))) {
       int valueBytes = version == null ? 0 : version.value().length();
       read.version = version;
@@ -206,8 +216,10 @@ public final class ReadAhead {
     }
   }
 
-  private synchronized void earn(long fileReads) {
-    credit = Math.clamp(credit + KEYS_PER_FILE_READ * fileReads, 0, MAX_CREDIT);
+  private synchronized void earn() {
+    long now = store.slowReads();
+    credit = Math.clamp(credit + KEYS_PER_SLOW_READ * (now - slowReads), 0, MAX_CREDIT);
+    slowReads = now;
   }
 
   // ---- For the applier
@@ -230,12 +242,10 @@ public final class ReadAhead {
     keys.forEach(key -> deleting.push(new Read(key, 0, needsValue.wants(key))));
   }
 
-  /// Wakes the readers if the applier has read a file since the last call.
+  /// Wakes the readers if a read has been slow since the last call.
   void maybeWakeReaders() {
-    long before = applierFileReads;
-    applierFileReads = store.fileReads();
-    if (applierFileReads > before) {
-      earn(applierFileReads - before);
+    if (store.slowReads() > slowReads) {
+      earn();
       wakeReaders.run();
     }
   }

@@ -59,6 +59,9 @@ final class Workspace implements Keyspace {
     @Nullable StoredVersion current;
     boolean changed;
 
+    /// The row of a changed key that exists, once it is in the store's batch.
+    byte @Nullable [] row;
+
     /// The revision of the last change in this batch, and the version before that revision.
     long changedAt;
 
@@ -80,6 +83,9 @@ final class Workspace implements Keyspace {
 
   /// The overhead of an entry in `cells`, in addition to its key and value.
   private static final long CELL_BYTES = 160;
+
+  /// Up to this size, a value is cached for the key's next event. Most of Kubernetes' objects fit.
+  private static final int MAX_CACHED_VALUE_BYTES = 16 << 10;
 
   private final KvStore store;
   private final ApplyBounds bounds;
@@ -235,7 +241,7 @@ final class Workspace implements Keyspace {
     mayWait();
     complete(state);
     store.write(batch);
-    readAhead.written(cells.keySet(), state.appliedIndex());
+    written(state);
     batch = store.newBatch();
     attachmentsChanged = false;
     forgetCells();
@@ -245,7 +251,28 @@ final class Workspace implements Keyspace {
   void commitAtOnce(AppliedState state) {
     complete(state);
     store.writeAtOnce(batch);
+    written(state);
+  }
+
+  /// Brings the caches up to date with the store.
+  private void written(AppliedState state) {
     readAhead.written(cells.keySet(), state.appliedIndex());
+    cells.forEach((key, cell) -> {
+      if (cell.row != null && cell.current != null) {
+        cache(key, cell.current, cell.row);
+      } else if (cell.changed) {
+        readAhead.recent.remove(key);
+      }
+    });
+  }
+
+  private void cache(Bytes key, StoredVersion version, byte[] row) {
+    int bytes = version.valueLength();
+    boolean addsValue =
+        bytes > bounds.inlineBytes()
+            && bytes <= MAX_CACHED_VALUE_BYTES
+            && readAhead.previousWanted.wants(key);
+    readAhead.recent.put(key, addsValue ? Rows.live(version, bytes) : row, bounds.trailBytes());
   }
 
   private void complete(AppliedState state) {
@@ -281,16 +308,17 @@ final class Workspace implements Keyspace {
     for (Map.Entry<Bytes, Cell> entry : cells.entrySet()) {
       Cell cell = entry.getValue();
       if (cell.changed) {
-        writeLive(entry.getKey(), cell.current);
+        writeLive(entry.getKey(), cell);
       }
     }
   }
 
-  private void writeLive(Bytes key, @Nullable StoredVersion current) {
-    if (current == null) {
+  private void writeLive(Bytes key, Cell cell) {
+    if (cell.current == null) {
       batch.delete(Space.LIVE, key.array());
     } else {
-      batch.put(Space.LIVE, key.array(), Rows.live(current, bounds.inlineBytes()));
+      cell.row = Rows.live(cell.current, bounds.inlineBytes());
+      batch.put(Space.LIVE, key.array(), cell.row);
     }
   }
 
@@ -354,11 +382,13 @@ final class Workspace implements Keyspace {
       return known;
     }
     ReadAhead.Read read = readAhead.find(key, cached == null);
-    if (read != null && cached != null) {
-      cached.count(size(key, read.version));
+    StoredVersion found = read != null ? read.version : readAhead.recent.find(key);
+    if (read == null && found == null) {
+      found = decode(stored().get(Space.LIVE, key.array()));
+    } else if (cached != null) {
+      cached.count(size(key, found));
     }
-    return remember(
-        key, read != null ? read.version : decode(stored().get(Space.LIVE, key.array())));
+    return remember(key, found);
   }
 
   private static @Nullable StoredVersion decode(byte @Nullable [] row) {

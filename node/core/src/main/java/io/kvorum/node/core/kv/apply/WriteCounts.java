@@ -1,8 +1,5 @@
 package io.kvorum.node.core.kv.apply;
 
-import java.util.LinkedHashSet;
-import java.util.Set;
-
 /// The operations that one batch has applied, for the metrics and the pacing.
 
 public final class WriteCounts {
@@ -12,7 +9,6 @@ public final class WriteCounts {
   long[] storedBytes = {};
   long[] copiedBytes = {};
   long copiedByEntry;
-  final Set<Object> writers = new LinkedHashSet<>();
 
   /// What the entry at this position in the batch has added to the history.
   public long storedBytes(int position) {
@@ -22,11 +18,6 @@ public final class WriteCounts {
   /// The part of [#storedBytes] that is values kept by `ignore_value`.
   public long copiedBytes(int position) {
     return copiedBytes[position];
-  }
-
-  /// Who has asked to change keys or leases: the prefixes of tenants, and the names of other users.
-  public Set<Object> writers() {
-    return writers;
   }
 
   public long puts() {

@@ -5,6 +5,7 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
+import io.kvorum.node.core.kv.store.RecentVersions;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import java.util.Arrays;
@@ -13,16 +14,31 @@ import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
 /// The keys that exist at the current revision.
-public record PresentKeys(KvStore.Reader reader, KeyCounts counts) implements Keyspace {
+public record PresentKeys(KvStore.Reader reader, KeyCounts counts, RecentVersions.View recent)
+    implements Keyspace {
+  public PresentKeys(KvStore.Reader reader, KeyCounts counts) {
+    this(reader, counts, RecentVersions.View.NONE);
+  }
 
   @Override
   public @Nullable StoredVersion get(Bytes key) {
-    StoredVersion head = head(key);
+    StoredVersion head = find(key);
     return head == null ? null : HistoryRow.withValue(reader, head);
   }
 
   @Override
   public @Nullable StoredVersion head(Bytes key) {
+    StoredVersion found = find(key);
+    return found != null && found.value().length() > Rows.INLINE_BYTES
+        ? found.withoutValue()
+        : found;
+  }
+
+  private @Nullable StoredVersion find(Bytes key) {
+    StoredVersion cached = recent.find(key);
+    if (cached != null) {
+      return cached;
+    }
     byte[] row = reader.get(Space.LIVE, key.array());
     return row == null ? null : Rows.live(row);
   }

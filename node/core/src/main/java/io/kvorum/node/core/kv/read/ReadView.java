@@ -24,6 +24,7 @@ import io.kvorum.node.core.kv.store.CompactionProgress;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.MetaRows;
+import io.kvorum.node.core.kv.store.RecentVersions;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StandbyRows;
 import io.kvorum.node.core.kv.store.Tally;
@@ -58,11 +59,16 @@ public final class ReadView implements AutoCloseable, Access.Leases {
   private final Facts facts;
   private final PresentKeys present;
 
-  public ReadView(KvStore.Snapshot snapshot, AppliedState state, Facts facts, KeyCounts counts) {
+  public ReadView(
+      KvStore.Snapshot snapshot,
+      AppliedState state,
+      Facts facts,
+      KeyCounts counts,
+      RecentVersions.View recent) {
     this.snapshot = snapshot;
     this.state = state;
     this.facts = facts;
-    present = new PresentKeys(snapshot, counts);
+    present = new PresentKeys(snapshot, counts, recent);
   }
 
   /// The state that is kept in memory.
@@ -223,16 +229,16 @@ public final class ReadView implements AutoCloseable, Access.Leases {
   /// Returns this view for a thread that must not wait; see [KvStore.Snapshot#cached]. Do not
   /// retain or close the result.
   public ReadView cached() {
-    return through(snapshot.cached());
+    return new ReadView(snapshot.cached(), state, facts, present.counts(), present.recent());
   }
 
   private MeteredSnapshot meter() {
     return new MeteredSnapshot(snapshot, keys(), bytesInUse());
   }
 
-  /// Returns this view with its reads going through a wrapper. Do not close the result.
+  /// Returns this view with all its reads going through a wrapper. Do not close the result.
   private ReadView through(KvStore.Snapshot wrapper) {
-    return new ReadView(wrapper, state, facts, present.counts());
+    return new ReadView(wrapper, state, facts, present.counts(), RecentVersions.View.NONE);
   }
 
   private Keyspace keysAt(long asked) {

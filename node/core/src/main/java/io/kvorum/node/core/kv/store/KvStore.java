@@ -143,8 +143,8 @@ public interface KvStore {
   /// @throws WouldWaitException if the answer is not in memory
   byte @Nullable [] getCached(Space space, byte[] key);
 
-  /// How many blocks the calling thread has read from files, because they were not cached.
-  long fileReads();
+  /// How many reads of single rows by [#latest] have taken as long as a disk does.
+  long slowReads();
 
   /// Like `write`, but never waits for the disk.
   ///

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.api.auth;
 
+import com.google.protobuf.MessageLite;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.auth.Access;
@@ -113,6 +114,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
       admission.propose(new AuthCommand.UserAdd(request.getName(), "", true), call);
     } else {
       hashed(
+          request,
           request.getPassword(),
           "",
           call,
@@ -129,6 +131,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
             client,
             header -> AuthUserChangePasswordResponse.newBuilder().setHeader(header).build());
     hashed(
+        request,
         request.getPassword(),
         backend.accounts().user(request.getName()).map(User::passwordHash).orElse(""),
         call,
@@ -138,6 +141,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
   /// Proposes a command with a password's hash. Unauthorized callers are rejected before the
   /// expensive hashing.
   private void hashed(
+      MessageLite request,
       String password,
       String currentHash,
       UnaryCall<?> call,
@@ -148,13 +152,13 @@ final class AuthService extends AuthGrpc.AuthImplBase {
       call.fail(rejection);
     } else if (Passwords.isTooLong(password)) {
       call.fail(ApiError.PASSWORD_TOO_LONG);
-    } else if (!passwords.offerHashing(
-        call.share(),
-        call::isOpen,
-        () ->
-            admission.propose(
-                command.apply(passwords.rehash(password, currentHash)), credentials, call))) {
-      call.fail(ApiError.TOO_MANY_REQUESTS);
+    } else {
+      call.runOn(
+          passwords.hashing,
+          request.getSerializedSize(),
+          () ->
+              admission.propose(
+                  command.apply(passwords.rehash(password, currentHash)), credentials, call));
     }
   }
 

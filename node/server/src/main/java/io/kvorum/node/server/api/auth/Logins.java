@@ -127,9 +127,8 @@ final class Logins {
       Accounts accounts = backend.accounts();
       if (!accounts.enabled() && attempt != FORWARDED) {
         fail(ApiError.AUTH_NOT_ENABLED);
-      } else if (!passwords.offerComparison(
-          share(), this::isOpen, context.wrap(() -> compare(accounts)))) {
-        fail(ApiError.TOO_MANY_REQUESTS);
+      } else {
+        runOn(passwords.comparing, requestBytes(), context.wrap(() -> compare(accounts)));
       }
     }
 
@@ -224,9 +223,7 @@ final class Logins {
                     .setToken(tokens.issue(secret, done))
                     .build());
           };
-      if (!passwords.offerHashing(share(), this::isOpen, sign)) {
-        fail(ApiError.TOO_MANY_REQUESTS);
-      }
+      runOn(passwords.hashing, requestBytes(), sign);
     }
 
     private void admit(AuthCommand.Authenticate login, String secret) {

@@ -2,20 +2,12 @@ package io.kvorum.node.server.api.auth;
 
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import at.favre.lib.crypto.bcrypt.LongPasswordStrategies;
-import io.kvorum.node.transport.limits.FairQueue;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.server.api.Readers;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
-import java.util.HashSet;
-import java.util.Set;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 
 /// Hashes and verifies passwords. Both take a tenth of a second by design, so they run on their own
-/// threads behind a bounded queue. Authenticated callers do not wait behind logins, and addresses
-/// take turns.
+/// threads. Authenticated callers do not wait behind logins, and addresses take turns.
 final class Passwords implements AutoCloseable {
   /// The maximum password length that bcrypt uses.
   static final int MAX_BYTES = 72;
@@ -26,9 +18,6 @@ final class Passwords implements AutoCloseable {
   /// Password changes are rare, and a signature takes far less time than a comparison.
   private static final int HASHING = 1;
 
-  /// For one address: about a minute's work. All together may have twice as many.
-  private static final int MAX_WAITING = 500;
-
   private final int cost;
   private final BCrypt.Hasher hasher;
 
@@ -37,8 +26,11 @@ final class Passwords implements AutoCloseable {
       BCrypt.verifyer(
           BCrypt.Version.VERSION_2A, LongPasswordStrategies.truncate(BCrypt.Version.VERSION_2A));
 
-  private final Pool comparing = new Pool("passwords-", COMPARING);
-  private final Pool hashing = new Pool("new-passwords-", HASHING);
+  /// The threads for [#matches].
+  final Readers comparing = new Readers("passwords-", COMPARING);
+
+  /// The threads for [#hash], and for signing tokens.
+  final Readers hashing = new Readers("new-passwords-", HASHING);
 
   /// A dummy hash for unknown users, so that the response time does not reveal which users exist.
   private final String dummyHash;
@@ -52,76 +44,6 @@ final class Passwords implements AutoCloseable {
             LongPasswordStrategies.strict(BCrypt.Version.VERSION_2A));
     dummyHash =
         "$2a$%02d$".formatted(cost) + "N9qo8uLOickgx2ZMRZoMyeIjZAgcfl7p92ldGxad68LJZdL17lhWy";
-  }
-
-  /// A queued task, whose caller may cancel before it runs.
-  private record Work(long number, Share share, BooleanSupplier wanted, Runnable task) {}
-
-  private static final class Pool {
-    final ThreadPoolExecutor threads;
-    private final FairQueue<Work> queue = new FairQueue<>(_ -> 1);
-    private final Set<Work> waiting = new HashSet<>();
-    private long offered;
-
-    Pool(String name, int count) {
-      // Cancelled work leaves its wake-up behind. Those that fit are enough for all that waits.
-      threads =
-          new ThreadPoolExecutor(
-              count,
-              count,
-              1,
-              TimeUnit.MINUTES,
-              new LinkedBlockingQueue<>(2 * MAX_WAITING),
-              Thread.ofPlatform().name(name, 0).daemon().factory(),
-              new ThreadPoolExecutor.DiscardPolicy());
-      threads.allowCoreThreadTimeOut(true);
-    }
-
-    /// An address must leave as many places free as it takes, and so must a connection among those
-    /// of its address.
-    synchronized boolean offer(Share share, BooleanSupplier wanted, Runnable task) {
-      for (Work gone : waiting.stream().filter(each -> !each.wanted().getAsBoolean()).toList()) {
-        waiting.remove(gone);
-        queue.cancel(gone.share(), gone);
-      }
-      int ofOwner = queue.sizeOfOwner(share);
-      if (threads.isShutdown()
-          || ofOwner + queue.size(share) >= MAX_WAITING
-          || ofOwner + queue.size() >= 2 * MAX_WAITING) {
-        return false;
-      }
-      var work = new Work(offered++, share, wanted, task);
-      waiting.add(work);
-      queue.add(share, work);
-      threads.execute(this::runNext);
-      return true;
-    }
-
-    private void runNext() {
-      Work work;
-      synchronized (this) {
-        if (waiting.isEmpty()) {
-          return;
-        }
-        work = queue.remove();
-        waiting.remove(work);
-      }
-      if (work.wanted().getAsBoolean()) {
-        work.task().run();
-      }
-    }
-  }
-
-  /// Queues a task that calls `matches`. It is skipped if it is no longer wanted.
-  ///
-  /// @return false if the queue is full
-  boolean offerComparison(Share share, BooleanSupplier wanted, Runnable task) {
-    return comparing.offer(share, wanted, task);
-  }
-
-  /// Like `offerComparison`, for a task that calls `hash` or signs a token.
-  boolean offerHashing(Share share, BooleanSupplier wanted, Runnable task) {
-    return hashing.offer(share, wanted, task);
   }
 
   static boolean isTooLong(String password) {
@@ -156,7 +78,7 @@ final class Passwords implements AutoCloseable {
 
   @Override
   public void close() {
-    comparing.threads.shutdownNow();
-    hashing.threads.shutdownNow();
+    comparing.close();
+    hashing.close();
   }
 }

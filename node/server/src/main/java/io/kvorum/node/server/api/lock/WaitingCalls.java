@@ -9,10 +9,12 @@ import io.grpc.stub.StreamObserver;
 import io.kvorum.node.server.api.OpenStreams;
 import io.kvorum.node.transport.limits.Amounts;
 import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.limits.Share;
 import io.kvorum.node.transport.limits.Upload;
 import io.kvorum.node.transport.rpc.ApiError;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /// Runs long-blocking calls, each on its own virtual thread. The thread is interrupted when the
 /// client cancels.
@@ -24,9 +26,6 @@ final class WaitingCalls {
   private static final int USED_PER_FREE = 15;
 
   private final Amounts open = new Amounts();
-
-  /// The memory of cancelled calls that wait for a write. No connection counts it any more.
-  private final Amounts abandoned = new Amounts();
 
   private final OpenStreams streams;
   private final ClientMemory memory;
@@ -73,23 +72,13 @@ final class WaitingCalls {
 
   private synchronized boolean maybeEnter(Share share) {
     long left = share.isProven() ? open.of(share.group()) / USED_PER_FREE : 0;
-    boolean hasRoom =
-        open.total() + left < MAX_CALLS
-            && (abandoned.total() < memory.capacity() / 2 || abandoned.of(share.group()) == 0);
+    boolean hasRoom = open.total() + left < MAX_CALLS;
     open.add(share.group(), hasRoom ? 1 : 0);
     return hasRoom;
   }
 
-  private synchronized void abandon(Running call) {
-    call.abandonedBytes = call.bytes;
-    abandoned.add(call.share.group(), call.abandonedBytes);
-    call.thread.interrupt();
-  }
-
   private synchronized void leave(Running call) {
     open.add(call.share.group(), -1);
-    abandoned.add(call.share.group(), -call.abandonedBytes);
-    call.bytes = 0;
   }
 
   /// One call, which can be ended from outside.
@@ -103,14 +92,14 @@ final class WaitingCalls {
     /// The status that the client gets if the call is ended from outside.
     private volatile Status end = Status.CANCELLED;
 
-    /// What it holds, and how much of that counts as abandoned. Guarded by the outer lock.
-    private long bytes;
-
-    private long abandonedBytes;
+    private final Permit.@Nullable Queued queued;
 
     Running(MessageLite request, StreamObserver<?> client, Work work) {
-      this.bytes =
-          memory.current().callBytes() + (long) Upload.COPIES * request.getSerializedSize();
+      queued =
+          memory
+              .current()
+              .permit(share)
+              .maybeQueue((long) Upload.COPIES * request.getSerializedSize());
       this.client = client;
       this.work = work;
       this.thread =
@@ -118,12 +107,14 @@ final class WaitingCalls {
     }
 
     void start(long lease) {
-      if (maybeEnter(share)) {
+      if (queued != null && maybeEnter(share)) {
         unregister = streams.register(lease, this::end);
         thread.start();
-        Context.current().addListener(_ -> abandon(this), Runnable::run);
+        Context.current().addListener(_ -> thread.interrupt(), Runnable::run);
       } else {
-        client.onError(ApiError.TOO_MANY_REQUESTS.exception());
+        try (queued) {
+          client.onError(ApiError.TOO_MANY_REQUESTS.exception());
+        }
       }
     }
 
@@ -133,7 +124,7 @@ final class WaitingCalls {
     }
 
     private void work() {
-      try {
+      try (queued) {
         work.run();
       } catch (StatusRuntimeException rejected) {
         fail(client, rejected);

@@ -204,8 +204,8 @@ final class V2KeysHandler extends BufferedBody {
     }
 
     @Override
-    protected long callBytes() {
-      return reply.memory().callBytes();
+    protected Permit permit() {
+      return memory;
     }
 
     @Override
@@ -224,7 +224,7 @@ final class V2KeysHandler extends BufferedBody {
             .backend()
             .slowReaders()
             .offer(
-                reply.memory().permit(),
+                memory,
                 0,
                 () -> {
                   Outcome outcome = found(get);

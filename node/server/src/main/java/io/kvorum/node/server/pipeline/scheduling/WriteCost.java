@@ -16,12 +16,14 @@ import io.kvorum.node.core.kv.store.StoredVersion;
 /// @param scannedRows the keys that it reads or deletes
 public record WriteCost(Kind kind, int entryBytes, long storedBytes, int copies, long scannedRows) {
   private static final int SMALL_BYTES = 8 << 10;
-  private static final int CALL_MEMORY_BYTES = 512;
 
   /// A call and a scanned row take about as long as this many bytes of a value.
   private static final int CALL_BYTES = 2 << 10;
 
   private static final int ROW_BYTES = 32;
+
+  /// The rows are an upper bound, so one scan must not fill a window.
+  private static final int MAX_SCAN_BYTES = 4 << 20;
 
   /// Writes of different kinds never wait for each other.
   public enum Kind {
@@ -56,14 +58,9 @@ public record WriteCost(Kind kind, int entryBytes, long storedBytes, int copies,
     return new WriteCost(kind, entryBytes, stored, sums.copies, sums.rows);
   }
 
-  /// What it holds while it waits.
-  long memoryBytes() {
-    return (long) CALL_MEMORY_BYTES + entryBytes;
-  }
-
   /// How long it occupies the log, the links and the apply stage, as the size of a value.
   long workBytes() {
-    long scan = Math.min(scannedRows * ROW_BYTES, WriteScheduler.SHARED_WINDOW_BYTES);
+    long scan = Math.min(scannedRows * ROW_BYTES, MAX_SCAN_BYTES);
     return CALL_BYTES + Math.max(entryBytes, storedBytes) + scan;
   }
 

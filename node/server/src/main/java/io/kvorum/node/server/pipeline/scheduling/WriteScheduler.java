@@ -11,8 +11,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /// The queue in which writes wait before they are proposed. Any thread may call it.
 ///
@@ -21,20 +21,27 @@ import org.jspecify.annotations.Nullable;
 /// starts when [WritePacer] allows it and its flow's window has room.
 ///
 /// The window limits what is proposed and not answered. Nothing can overtake in the log, on the way
-/// to the leader or in the apply stage, so a flood must wait here instead. The window is small only
-/// while the log shows another writer. Every member sees that, wherever the writers connect.
+/// to the leader or in the apply stage, so a flood must wait here instead. Every flow's window
+/// begins wide. It shrinks only while its writes take so long that they might time out.
+///
+/// While nobody waits and space is ample, small writes start on credit, without the lock.
 public final class WriteScheduler<T> {
   public static final long TICK_MILLIS = 100;
 
   /// About a hundred small writes, which still share a sync, or one large write.
-  static final long SHARED_WINDOW_BYTES = 256 << 10;
+  private static final long MIN_WINDOW_BYTES = 256 << 10;
 
-  /// The window stays small for this long after another writer's last write.
-  public static final int SHARED_TICKS = 600;
+  /// Enough for the largest batches. More would only add delay.
+  private static final long MAX_BYTES_IN_FLIGHT = 40 << 20;
 
-  /// A window without an answer for this long is emptied. Its writes may have been lost on the way
-  /// to the leader, and would block the flow until they time out.
-  static final int SILENT_TICKS = 10;
+  /// A window holds what is answered in this time, which is far less than a request's timeout.
+  static final int MAX_DELAY_TICKS = 20;
+
+  /// An idle flow keeps its savings and its shrunken window for this long.
+  static final int KEPT_TICKS = 600;
+
+  /// Writes on credit may take one part in this many of a tick's space, and of the windows' total.
+  private static final int CREDIT_PARTS = 16;
 
   /// Additions that are in flight do not count as accounts yet, so they are few.
   private static final int MAX_ADDITIONS = 8;
@@ -44,20 +51,21 @@ public final class WriteScheduler<T> {
 
   private static final int MIN_COPIES = 4;
 
-  /// A flow that has less waiting is never rejected.
-  private static final long LIGHT_CLIENT_BYTES = 64 << 10;
-
-  private final long loneWindowBytes;
-  private final long maxWaitingBytes;
+  private final long maxBytes;
   private final WritePacer pacer = new WritePacer();
   private final Map<Key, Flow<T>> flows = new LinkedHashMap<>();
-  private long waitingBytes;
-  private long tick;
-  private boolean hasWindows = true;
 
-  private @Nullable String lastWriter;
-  private long lastWriteTick;
-  private long sharedUntilTick;
+  /// What writes on credit may still store in this tick, and their work in flight.
+  private final AtomicLong creditBytes = new AtomicLong();
+
+  private final AtomicLong bytesOnCredit = new AtomicLong();
+
+  /// The work in flight of all flows.
+  private long bytesInFlight;
+
+  private int members = 1;
+  private volatile long tick;
+  private boolean hasWindows = true;
 
   private record Key(Object owner, WriteCost.Kind kind) {}
 
@@ -65,18 +73,11 @@ public final class WriteScheduler<T> {
     final FairQueue<Ticket<T>> queue = new FairQueue<>(ticket -> ticket.cost.workBytes());
     final Set<Ticket<T>> waiting = new LinkedHashSet<>();
     final WritePacer.Bucket bucket = new WritePacer.Bucket();
-    long waitingBytes;
     int inFlight;
     int copiesInFlight;
 
-    /// The work in flight that has started since the window was last emptied.
-    long windowBytes;
-
-    /// By how much its recent writes have exceeded their estimates. The next ones may do so too.
-    long extraWorkBytes;
-
-    long emptiedTick;
-    int silentTicks;
+    long bytesInFlight;
+    long windowBytes = Integer.MAX_VALUE;
 
     /// Its savings wait for a retry. Otherwise a costly write would time out every time.
     long keptUntilTick;
@@ -95,7 +96,10 @@ public final class WriteScheduler<T> {
     private long queuedTick;
     private long startTick;
     private long borrowedBytes;
-    private long workBytes;
+    private boolean isOnCredit;
+
+    /// Its flow's work in flight when it started.
+    private long backlogBytes;
 
     public Ticket(T write, Share share, WriteCost cost) {
       this.write = write;
@@ -109,34 +113,57 @@ public final class WriteScheduler<T> {
   public enum Offer {
     STARTS,
     WAITS_IN_QUEUE,
-    WAITS_FOR_SPACE,
-    REJECTED
+    WAITS_FOR_SPACE
   }
 
-  /// @param loneWindowBytes the window while there is only one writer
-  public WriteScheduler(long loneWindowBytes, long maxWaitingBytes) {
-    this.loneWindowBytes = loneWindowBytes;
-    this.maxWaitingBytes = maxWaitingBytes;
+  /// @param maxBytes the entries that Raft has room for
+  public WriteScheduler(long maxBytes) {
+    this.maxBytes = Math.min(maxBytes, MAX_BYTES_IN_FLIGHT);
   }
 
-  public synchronized Offer offer(Ticket<T> ticket) {
+  public Offer offer(Ticket<T> ticket) {
+    WriteCost cost = ticket.cost;
+    ticket.startTick = tick;
+    ticket.isOnCredit =
+        cost.kind() == WriteCost.Kind.SMALL
+            && cost.copies() == 0
+            && bytesOnCredit.get() < maxBytes / CREDIT_PARTS
+            && creditBytes.addAndGet(-cost.storedBytes()) >= 0;
+    if (!ticket.isOnCredit) {
+      return schedule(ticket);
+    }
+    bytesOnCredit.addAndGet(cost.workBytes());
+    return Offer.STARTS;
+  }
+
+  private synchronized Offer schedule(Ticket<T> ticket) {
     Flow<T> flow = flow(ticket.key);
     if (flow.waiting.isEmpty() && maybeStart(flow, ticket)) {
       return Offer.STARTS;
-    }
-    if (isFullFor(flow, ticket)) {
-      return Offer.REJECTED;
     }
     enqueue(flow, ticket);
     return pacer.allows(flow.bucket, ticket.cost) ? Offer.WAITS_IN_QUEUE : Offer.WAITS_FOR_SPACE;
   }
 
   /// Ends a write that has started, and returns those that start now.
-  public synchronized List<T> finish(
-      Ticket<T> ticket, long storedBytes, long copiedBytes, long returnedBytes) {
+  public List<T> finish(Ticket<T> ticket, long storedBytes, long copiedBytes) {
+    if (ticket.isOnCredit && tick - ticket.startTick <= MAX_DELAY_TICKS) {
+      bytesOnCredit.addAndGet(-ticket.cost.workBytes());
+      return List.of();
+    }
+    return finishInFlow(ticket, storedBytes, copiedBytes);
+  }
+
+  private synchronized List<T> finishInFlow(Ticket<T> ticket, long storedBytes, long copiedBytes) {
     Flow<T> flow = settle(ticket, storedBytes, copiedBytes);
-    long extra = storedBytes + returnedBytes - ticket.cost.workBytes();
-    flow.extraWorkBytes = Math.clamp(extra, flow.extraWorkBytes * 7 / 8, SHARED_WINDOW_BYTES);
+    long delayTicks = tick - ticket.startTick;
+    if (delayTicks > MAX_DELAY_TICKS) {
+      flow.windowBytes =
+          Math.min(flow.windowBytes, ticket.backlogBytes * MAX_DELAY_TICKS / delayTicks);
+      flow.keptUntilTick = tick + KEPT_TICKS;
+    } else {
+      flow.windowBytes += ticket.cost.workBytes();
+    }
     flow.isPaused = false;
     var started = new ArrayList<T>();
     startWaiting(flow, started);
@@ -156,20 +183,11 @@ public final class WriteScheduler<T> {
     for (Flow<T> flow : flows.values()) {
       for (Ticket<T> ticket : flow.waiting.stream().filter(matches).toList()) {
         flow.queue.cancel(ticket.share, ticket);
-        flow.keptUntilTick = flow.bucket.hasSavings() ? tick + SHARED_TICKS : 0;
+        flow.keptUntilTick = flow.bucket.hasSavings() ? tick + KEPT_TICKS : flow.keptUntilTick;
         removed.add(dequeued(flow, ticket));
       }
     }
     return removed;
-  }
-
-  /// Notes that a write of this tenant or user was applied, whichever member has proposed it.
-  ///
-  /// @param writer the tenant's prefix, or else the user's name
-  public synchronized void sawWriter(String writer) {
-    sharedUntilTick = sharedUntilTickFor(writer);
-    lastWriter = writer;
-    lastWriteTick = tick;
   }
 
   /// Advances the time, and returns the writes that start now.
@@ -178,7 +196,9 @@ public final class WriteScheduler<T> {
   /// @param isServing false without a leader or at a stop. Writes then wait in Raft instead of for
   ///   the window, so that they get its error in time
   public synchronized List<T> tick(Allowance allowance, long writtenBytes, boolean isServing) {
-    tick++;
+    long last = tick;
+    tick = last + 1;
+    members = allowance.members();
     hasWindows = isServing;
     flows
         .values()
@@ -191,11 +211,6 @@ public final class WriteScheduler<T> {
       Ticket<T> next = flow.queue.peek();
       flow.bucket.wantedBytes = next == null ? 0 : next.cost.storedBytes();
       flow.isPaused = false;
-      if (flow.windowBytes > 0 && ++flow.silentTicks >= SILENT_TICKS) {
-        flow.silentTicks = 0;
-        flow.windowBytes = 0;
-        flow.emptiedTick = tick;
-      }
     }
     pacer.tick(allowance, writtenBytes, flows.values().stream().map(flow -> flow.bucket).toList());
     var started = new ArrayList<T>();
@@ -203,35 +218,26 @@ public final class WriteScheduler<T> {
     var order = new ArrayList<>(flows.values());
     Collections.rotate(order, (int) tick);
     order.forEach(flow -> startWaiting(flow, started));
+    boolean isContended = order.stream().anyMatch(flow -> !flow.waiting.isEmpty());
+    creditBytes.set(
+        isContended ? 0 : Math.min(allowance.maxBytes(), pacer.burstBytes()) / CREDIT_PARTS);
     return started;
   }
 
-  /// Whether no write waits, is in flight or has left a debt or savings.
-  public synchronized boolean isEmpty() {
-    return flows.isEmpty();
+  /// Whether only writes on credit have come lately, and more of them can.
+  public synchronized boolean isIdle() {
+    return flows.isEmpty() && creditBytes.get() > MIN_WINDOW_BYTES;
   }
 
   private Flow<T> flow(Key key) {
     return flows.computeIfAbsent(key, _ -> new Flow<>());
   }
 
-  /// The longer a flow's queue is, the sooner it ends. So a flood leaves room for the others.
-  private boolean isFullFor(Flow<T> flow, Ticket<T> ticket) {
-    // The additions of all owners are one flow.
-    boolean isLightClient =
-        flow.waitingBytes < LIGHT_CLIENT_BYTES
-            || (ticket.cost.kind() == WriteCost.Kind.ACCOUNTS
-                && flow.queue.sizeOfOwner(ticket.share) < MAX_ADDITIONS);
-    return !isLightClient
-        && waitingBytes - maxWaitingBytes >= (maxWaitingBytes - flow.waitingBytes) / 8;
-  }
-
   private void enqueue(Flow<T> flow, Ticket<T> ticket) {
     flow.queue.add(ticket.share, ticket);
     flow.waiting.add(ticket);
     ticket.queuedTick = tick;
-    flow.waitingBytes += ticket.cost.memoryBytes();
-    waitingBytes += ticket.cost.memoryBytes();
+    creditBytes.set(0);
   }
 
   private T dequeued(Flow<T> flow, Ticket<T> ticket) {
@@ -239,8 +245,6 @@ public final class WriteScheduler<T> {
       Protection.WRITE_WAIT.record(ticket.share, "a write has waited for its turn");
     }
     flow.waiting.remove(ticket);
-    flow.waitingBytes -= ticket.cost.memoryBytes();
-    waitingBytes -= ticket.cost.memoryBytes();
     return ticket.write;
   }
 
@@ -263,8 +267,9 @@ public final class WriteScheduler<T> {
     ticket.borrowedBytes = pacer.charge(flow.bucket, cost);
     flow.inFlight++;
     flow.copiesInFlight += cost.copies();
-    ticket.workBytes = cost.workBytes() + flow.extraWorkBytes;
-    flow.windowBytes += ticket.workBytes;
+    flow.bytesInFlight += cost.workBytes();
+    bytesInFlight += cost.workBytes();
+    ticket.backlogBytes = flow.bytesInFlight;
     return true;
   }
 
@@ -273,36 +278,28 @@ public final class WriteScheduler<T> {
     if (cost.kind() == WriteCost.Kind.ACCOUNTS) {
       return flow.inFlight < MAX_ADDITIONS;
     }
-    boolean isShared = hasWindows && hasNeighbour(ticket.share);
-    // A value may have grown since the estimate, so that one copy fills the shared window.
-    long maxCopies = isShared ? 1 : MIN_COPIES + pacer.burstBytes() / COPY_BYTES;
-    if (cost.copies() > 0 && flow.copiesInFlight >= maxCopies) {
+    if (cost.copies() > 0 && flow.copiesInFlight >= MIN_COPIES + pacer.burstBytes() / COPY_BYTES) {
       return false;
     }
-    return !hasWindows || flow.windowBytes < (isShared ? SHARED_WINDOW_BYTES : loneWindowBytes);
-  }
-
-  /// Whether somebody else has written lately. A flood that begins is not in the log yet.
-  private boolean hasNeighbour(Share share) {
-    String writer = share.tenant().isEmpty() ? share.user() : share.tenant();
-    return tick < sharedUntilTickFor(writer);
-  }
-
-  private long sharedUntilTickFor(String writer) {
-    return lastWriter == null || lastWriter.equals(writer)
-        ? sharedUntilTick
-        : lastWriteTick + SHARED_TICKS;
+    // A flow leaves room for the others, also for those of other members at the leader.
+    long window = Math.min(flow.windowBytes, (maxBytes - bytesInFlight) / members);
+    return !hasWindows || flow.bytesInFlight < Math.max(MIN_WINDOW_BYTES, window);
   }
 
   private Flow<T> settle(Ticket<T> ticket, long storedBytes, long copiedBytes) {
+    if (ticket.isOnCredit) {
+      ticket.isOnCredit = false;
+      ticket.backlogBytes = bytesOnCredit.getAndAdd(-ticket.cost.workBytes());
+      return flow(ticket.key);
+    }
     Invariant.check(ticket.isInFlight, "a write ends after it has started");
     ticket.isInFlight = false;
     WriteCost cost = ticket.cost;
     Flow<T> flow = flow(ticket.key);
     flow.inFlight--;
     flow.copiesInFlight -= cost.copies();
-    flow.windowBytes -= ticket.startTick >= flow.emptiedTick ? ticket.workBytes : 0;
-    flow.silentTicks = 0;
+    flow.bytesInFlight -= cost.workBytes();
+    bytesInFlight -= cost.workBytes();
     // A deletion does not wait for space, so its owner's puts pay for its history.
     Flow<T> payer =
         cost.storedBytes() > 0

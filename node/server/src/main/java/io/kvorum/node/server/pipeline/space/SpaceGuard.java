@@ -42,8 +42,10 @@ public final class SpaceGuard implements WriteAdmission.Space {
   private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
   private static final long DEFAULT_QUOTA_BYTES = 2L << 30;
 
-  /// An idle member measures only once in this many ticks.
-  private static final int TICKS_PER_IDLE_POLL = 20;
+  /// A quiet member measures after this long, or when it has stored this much.
+  private static final long QUIET_NANOS = 1_000_000_000;
+
+  private static final long QUIET_BYTES = 256 << 10;
 
   private final RaftStatus raft;
   private final Proposer proposer;
@@ -64,11 +66,10 @@ public final class SpaceGuard implements WriteAdmission.Space {
 
   private volatile boolean limitsDeletions;
 
-  /// Confined to the timer's thread.
-  private long lastWrittenBytes;
+  /// Whether a tick is scheduled. Its thread then owns the fields below.
+  private volatile boolean isTicking = true;
 
-  private long lastAppliedIndex;
-  private long idleTicks;
+  private long lastWrittenBytes;
   private boolean wasShort;
   private long lastPollNanos = System.nanoTime();
 
@@ -107,10 +108,16 @@ public final class SpaceGuard implements WriteAdmission.Space {
     try (ReadView view = parts.views().retain()) {
       parts.disk().measure(view, raft.cluster().membership(), System.nanoTime());
     }
-    Runnable poll = () -> reportingFailure(() -> tick(writes, gauges));
     Timers.after(timer, 0, TimeUnit.MILLISECONDS, () -> reportingFailure(this::recallHistory));
-    Timers.after(timer, 0, TimeUnit.MILLISECONDS, poll);
-    Timers.every(timer, WriteScheduler.TICK_MILLIS, TimeUnit.MILLISECONDS, poll);
+    tickAfter(0, writes, gauges);
+  }
+
+  /// Resumes the ticks of a quiet member if one is due. Called at each of Raft's ticks.
+  public void maybeWake(WriteAdmission writes, Gauges gauges) {
+    if (!isTicking && (System.nanoTime() - lastPollNanos >= QUIET_NANOS || !isQuiet(writes))) {
+      isTicking = true;
+      tickAfter(0, writes, gauges);
+    }
   }
 
   @Override
@@ -228,19 +235,28 @@ public final class SpaceGuard implements WriteAdmission.Space {
     }
   }
 
-  /// The scheduler counts time in ticks, so none is skipped before it has forgotten all writers.
+  private void tickAfter(long millis, WriteAdmission writes, Gauges gauges) {
+    Timers.after(
+        timer, millis, TimeUnit.MILLISECONDS, () -> reportingFailure(() -> tick(writes, gauges)));
+  }
+
   private void tick(WriteAdmission writes, Gauges gauges) {
-    long appliedIndex = parts.views().stats().appliedIndex();
-    boolean isIdle =
-        appliedIndex == lastAppliedIndex && writes.isIdle() && budget.cluster().ampleBytes() > 0;
-    lastAppliedIndex = appliedIndex;
-    idleTicks = isIdle ? idleTicks + 1 : 0;
-    if (idleTicks <= WriteScheduler.SHARED_TICKS || idleTicks % TICKS_PER_IDLE_POLL == 0) {
-      poll(writes);
-      gauges.setOutOfRoom(budget.isOutOfRoom());
+    boolean wasQuiet = isQuiet(writes);
+    poll(writes);
+    gauges.setOutOfRoom(budget.isOutOfRoom());
+    if (wasQuiet) {
+      isTicking = false;
     } else {
-      lastPollNanos = System.nanoTime();
+      tickAfter(WriteScheduler.TICK_MILLIS, writes, gauges);
     }
+  }
+
+  private boolean isQuiet(WriteAdmission writes) {
+    ReadView stats = parts.views().stats();
+    return writes.isIdle()
+        && stats.liveBytes() + stats.obsoleteBytes() - lastWrittenBytes < QUIET_BYTES
+        && stats.alarms().isEmpty()
+        && Math.min(budget.cluster().ampleBytes(), budget.usable().ampleBytes()) > 0;
   }
 
   private void poll(WriteAdmission writes) {

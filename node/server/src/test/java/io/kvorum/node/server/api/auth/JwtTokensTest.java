@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.node.config.SignMethod;
 import io.kvorum.node.config.TokenSpec;
 import io.kvorum.node.core.fakes.MemoryStore;
-import io.kvorum.node.core.kv.apply.ApplyBounds;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.auth.Accounts;
@@ -40,8 +39,7 @@ final class JwtTokensTest {
 
   @TempDir Path directory;
 
-  private final KvStateMachine kv =
-      KvStateMachine.open(new MemoryStore(), ApplyBounds.within(1 << 20));
+  private final KvStateMachine kv = KvStateMachine.open(new MemoryStore());
   private JwtTokens tokens;
 
   @BeforeEach

@@ -3,7 +3,6 @@ package io.kvorum.node.server.api.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.core.fakes.MemoryStore;
-import io.kvorum.node.core.kv.apply.ApplyBounds;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.auth.Accounts;
@@ -29,8 +28,7 @@ final class TokenTableTest {
   private static final long APPLIED = 10;
   private static final String SECRET = "secret";
 
-  private final KvStateMachine kv =
-      KvStateMachine.open(new MemoryStore(), ApplyBounds.within(1 << 20));
+  private final KvStateMachine kv = KvStateMachine.open(new MemoryStore());
   private long nanos;
 
   @BeforeEach

@@ -41,7 +41,7 @@ final class SpaceRulesTest {
           var pressure = new HistoryPressure(WINDOW, QUOTA);
           var schedulers = new ArrayList<WriteScheduler<Integer>>();
           for (int i = 0; i < MEMBERS; i++) {
-            schedulers.add(new WriteScheduler<>(QUOTA, QUOTA));
+            schedulers.add(new WriteScheduler<>(QUOTA));
           }
           var waiting = new HashMap<Integer, WriteScheduler.Ticket<Integer>>();
           var cost = new WriteCost(WriteCost.Kind.LARGE, (int) valueBytes, valueBytes, 0, 0);
@@ -81,13 +81,13 @@ final class SpaceRulesTest {
               WriteScheduler<Integer> scheduler = schedulers.get(i);
               for (int since : scheduler.tick(allowance, written, true)) {
                 assertThat(tick - since).as("ticks of waiting").isLessThan(20);
-                scheduler.finish(Objects.requireNonNull(waiting.remove(i)), valueBytes, 0, 0);
+                scheduler.finish(Objects.requireNonNull(waiting.remove(i)), valueBytes, 0);
                 revision++;
               }
               while (!pauses && !waiting.containsKey(i)) {
                 var ticket = new WriteScheduler.Ticket<>(tick, Share.of(this), cost);
                 if (scheduler.offer(ticket) == WriteScheduler.Offer.STARTS) {
-                  scheduler.finish(ticket, valueBytes, 0, 0);
+                  scheduler.finish(ticket, valueBytes, 0);
                   revision++;
                 } else {
                   waiting.put(i, ticket);
