@@ -1,5 +1,5 @@
 # Gets the programs that tests need and that the machine lacks. They are unpacked into a cache, so nothing is installed and
-# no root is needed. Sourced by test.sh and by the manual's build.
+# no root is needed. Sourced by test.sh, the benchmarks and the manual's build.
 
 tool_cache=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/kvorum/tools
 # Debian has dnsmasq in /usr/sbin, which is not on every PATH.
@@ -47,32 +47,43 @@ unpack_debian() {
   rm -r "$work"
 }
 
-# Debian's Go is too old for etcd's libraries, and its Node for the console's build.
-get_languages() {
+# Debian's Go is too old for etcd's libraries.
+get_go() {
   command -v go >/dev/null || get_conda go 'go-nocgo>=1.26' "the tests with etcd need Go 1.26 or later"
+}
+
+# Debian's Node is too old for the console's build.
+get_languages() {
+  get_go
   node -e 'process.exit(+!process.features.require_module)' 2>/dev/null && return
   get_conda node 'nodejs>=22' "the console's tests need Node 20.19 or later"
   PATH=$tool_cache/node/bin:$PATH
 }
 
+# Both Go modules have the same flags, so that they share Go's build cache.
+go_flags=(-trimpath -buildvcs=false '-ldflags=-s -w' -gcflags=all=-dwarf=false)
+
 # Builds the programs of e2e/go into target/tools/bin, where the tests look first. Go skips what is up to date.
-# Both modules have the same flags, so that they share Go's build cache. Without Go, the tests are skipped later.
+# Without Go, the tests are skipped later.
 build_go_programs() {
-  local bin=$root/target/tools/bin name flags=(-trimpath -buildvcs=false '-ldflags=-s -w' -gcflags=all=-dwarf=false)
+  local bin=$root/target/tools/bin
   mkdir -p "$bin"
   link_old_etcd "$bin"
   command -v go >/dev/null || return 0
+  build_etcd || return
+  # Most of what Kubernetes' store imports never runs, so optimizing it would only take time.
+  CGO_ENABLED=0 GOGC=400 go test -C "$root/e2e/go/kubernetes" -c -vet=off "${go_flags[@]}" '-gcflags=k8s.io/...=-N -l -dwarf=false' \
+    -o "$bin/kubernetes-storage-tests" . || return
+  PATH=$bin:$PATH
+}
+
+build_etcd() {
+  local bin=$root/target/tools/bin name
   [ -x "$bin/etcd" ] || printf 'kvorum: building the Go test programs; the first build takes minutes\n' >&2
-  local -x CGO_ENABLED=0 GOGC=400
-  go build -C "$root/e2e/go/etcd" "${flags[@]}" -o "$bin/etcd" . || return
+  CGO_ENABLED=0 GOGC=400 go build -C "$root/e2e/go/etcd" "${go_flags[@]}" -o "$bin/etcd" . || return
   for name in etcdctl etcdutl goclient clouddisk delayline; do
     ln -sf etcd "$bin/$name"
   done
-  # Most of what Kubernetes' store imports never runs, so optimizing it would only take time.
-  flags+=('-gcflags=k8s.io/...=-N -l -dwarf=false')
-  go test -C "$root/e2e/go/kubernetes" -c -vet=off "${flags[@]}" -o "$bin/kubernetes-storage-tests" . || return
-  # The benchmarks run inside their tests' JVM, and search its PATH.
-  PATH=$bin:$PATH
 }
 
 # link_old_etcd DIRECTORY: links old-etcd and old-etcdctl to a release on the PATH that still has API v2.

@@ -78,7 +78,7 @@
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>testkit</artifactId>
-      <scope>test</scope>
+      <scope>compile</scope>
     </dependency>
   </dependencies>
 

@@ -39,6 +39,8 @@ func main() {
 			runSessions(os.Args[2:])
 		} else if len(os.Args) > 1 && os.Args[1] == "watches" {
 			runWatches(os.Args[2:])
+		} else if len(os.Args) > 2 && os.Args[1] == "load" {
+			runLoad(os.Args[2:])
 		} else if len(os.Args) > 1 && os.Args[1] == "faults" {
 			runFaults(os.Args[2:])
 		} else {

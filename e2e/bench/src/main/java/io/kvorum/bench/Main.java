@@ -2,10 +2,8 @@ package io.kvorum.bench;
 
 import io.kvorum.bench.cli.CompareCommand;
 import io.kvorum.bench.cli.FaultsCommand;
-import io.kvorum.bench.cli.HealthyCommand;
 import io.kvorum.bench.cli.KubernetesCommand;
 import io.kvorum.bench.cli.LoadCommands;
-import io.kvorum.bench.cli.NeighboursCommand;
 import io.kvorum.bench.cli.WorkloadsCommand;
 import io.kvorum.bench.load.LibraryLogging;
 import java.util.Objects;
@@ -25,15 +23,11 @@ import picocli.CommandLine.ParameterException;
     subcommands = {
       LoadCommands.Put.class,
       LoadCommands.Range.class,
-      LoadCommands.Txn.class,
       LoadCommands.Mixed.class,
       LoadCommands.Watch.class,
-      LoadCommands.KeepAlive.class,
-      NeighboursCommand.class,
       CompareCommand.class,
       WorkloadsCommand.class,
       FaultsCommand.class,
-      HealthyCommand.class,
       KubernetesCommand.class
     })
 public final class Main {

@@ -1,7 +1,5 @@
 package io.kvorum.testkit;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -184,6 +182,8 @@ public final class Certificates {
     List<String> command = new ArrayList<>(List.of("openssl"));
     command.addAll(List.of(arguments));
     Program.Result result = Program.command(command).in(directory).run(BOUND);
-    assertThat(result.exitCode()).as("%s: %s", command, result.errors()).isZero();
+    if (result.exitCode() != 0) {
+      throw new AssertionError(command + ": " + result.errors());
+    }
   }
 }

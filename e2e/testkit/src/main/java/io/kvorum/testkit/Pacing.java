@@ -1,7 +1,6 @@
 package io.kvorum.testkit;
 
 import java.time.Duration;
-import java.util.concurrent.locks.LockSupport;
 
 /// The only sleep that a test may use. It sets the rate of a load, or the length of a fault.
 ///
@@ -12,6 +11,10 @@ public final class Pacing {
 
   /// Pauses for about this long. An interrupt ends the pause, and stays set.
   public static void pause(Duration length) {
-    LockSupport.parkNanos(length.toNanos());
+    try {
+      Thread.sleep(length);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
   }
 }

@@ -290,6 +290,15 @@ public final class Program implements AutoCloseable {
     return process.pid();
   }
 
+  /// Its resident memory without the pages of files, which the kernel takes back.
+  public long anonymousMegabytes() throws IOException {
+    String status = Files.readString(Path.of("/proc/" + pid() + "/status"));
+    if (!status.contains("RssAnon")) {
+      throw new AssertionError("has ended: " + describe());
+    }
+    return Long.parseLong(status.replaceFirst("(?s).*RssAnon:\\s*(\\d+).*", "$1")) >> 10;
+  }
+
   public boolean isAlive() {
     return process.isAlive();
   }
@@ -386,6 +395,16 @@ public final class Program implements AutoCloseable {
     }
   }
 
+  /// Waits at most that long for the exit.
+  public boolean endsWithin(Duration wait) {
+    try {
+      return process.waitFor(wait);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
   /// Sends SIGKILL and waits for the exit.
   public void kill() {
     process.destroyForcibly();
@@ -409,11 +428,7 @@ public final class Program implements AutoCloseable {
   @Override
   public void close() {
     process.destroyForcibly();
-    try {
-      process.waitFor(STOP_BOUND.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    boolean _ = endsWithin(STOP_BOUND);
     running.remove(process);
   }
 

@@ -1,9 +1,7 @@
 package io.kvorum.bench.cli;
 
 import io.kvorum.bench.compare.ComparisonOptions;
-import io.kvorum.bench.compare.ComparisonResults;
 import io.kvorum.bench.compare.ComparisonRun;
-import io.kvorum.bench.compare.ComparisonTable;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -14,12 +12,12 @@ import picocli.CommandLine.Mixin;
     description = {
       "Compares Kvorum with etcd side by side.",
       "",
-      "Both run on this machine with the same flags and load, on new clusters. The table shows"
-          + " medians over the rounds, and the ratio to the first system."
-          + " docs/develop/benchmarks.md describes the cases; 'memory', 'large' and 'disk' run only on request.",
+      "All run on this machine, under the same load from etcd's Go client. The table shows the"
+          + " median of the rounds, half their range, and the ratio to the first system."
+          + " docs/develop/benchmarks.md describes the cases.",
       "",
-      "  bench compare --systems etcd,etcd    self-check: ratios should be near 1",
-      "  bench compare --members 1 --cases put --clients 100 --rounds 5"
+      "  bench compare --systems before=../old,kvorum   CPU time against a commit",
+      "  bench compare --systems etcd,etcd              the noise of this machine"
     })
 public final class CompareCommand implements Callable<Integer> {
 
@@ -31,9 +29,6 @@ public final class CompareCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    ComparisonResults results =
-        new ComparisonRun(systems.parse(), options, systems.dataDirectory()).run();
-    output.print(() -> ComparisonTable.text(results), () -> ComparisonTable.json(results));
-    return results.failures().isEmpty() ? 0 : 1;
+    return output.print(new ComparisonRun(systems.parse(), options, systems.dataDirectory()).run());
   }
 }

@@ -1,11 +1,8 @@
 package io.kvorum.bench.cli;
 
-import io.kvorum.bench.cluster.SystemUnderTest;
 import io.kvorum.bench.faults.Fault;
 import io.kvorum.bench.faults.FaultComparison;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -35,19 +32,12 @@ public final class FaultsCommand implements Callable<Integer> {
   @Option(names = "--side-by-side", paramLabel = "N", description = "Faults that run at once.")
   int sideBySide = 2;
 
-  @Option(names = "--go-client", description = "The client, from the project's root.")
-  Path goClient = Path.of("target/tools/bin/goclient");
-
   @Override
   public Integer call() throws IOException, InterruptedException, ExecutionException {
     LoadOptions.checkPositive("--seconds", seconds);
     LoadOptions.checkPositive("--side-by-side", sideBySide);
-    Path client = SystemUnderTest.projectRoot().resolve(goClient);
-    if (!Files.isExecutable(client)) {
-      throw new IllegalStateException(
-          client + " is missing; ./kvorum test --integration builds it");
-    }
-    var comparison = new FaultComparison(systems.parse(), client, seconds, systems.dataDirectory());
+
+    var comparison = new FaultComparison(systems.parse(), seconds, systems.dataDirectory());
     System.out.print(comparison.run(faults, sideBySide));
     return 0;
   }

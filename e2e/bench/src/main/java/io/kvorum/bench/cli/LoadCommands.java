@@ -1,14 +1,8 @@
 package io.kvorum.bench.cli;
 
 import io.kvorum.bench.load.Connections;
-import io.kvorum.bench.load.KeepAliveWorkload;
-import io.kvorum.bench.load.LoadKeys;
 import io.kvorum.bench.load.LoadPlan;
-import io.kvorum.bench.load.LoadReport;
-import io.kvorum.bench.load.ProgressLine;
-import io.kvorum.bench.load.RequestTemplate;
 import io.kvorum.bench.load.WatchLoad;
-import io.kvorum.bench.load.WatchLoadResult;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -24,18 +18,11 @@ public final class LoadCommands {
     S
   }
 
-  enum TxnKind {
-    PUT,
-    COMPARE,
-    MIXED
-  }
-
   private static final String VALUE_SIZE = "Value size in bytes.";
   private static final String CONSISTENCY =
       "Read consistency: l (linearizable) or s (serializable).";
-  private static final String KEYS_MUST_EXIST =
-      "The keys must exist. Write them first: bench put --sequential-keys "
-          + "--key-space-size=N --total=N";
+  private static final String WRITE_FIRST =
+      "Write the keys first: bench put --sequential-keys --key-space-size=N --total=N";
 
   private LoadCommands() {}
 
@@ -49,14 +36,14 @@ public final class LoadCommands {
 
     @Override
     public Integer call() {
-      return load.run(RequestTemplate.put(load.keys(), valueSize));
+      return load.run(load.keys().puts(valueSize));
     }
   }
 
   /// `bench range`.
   @Command(
       name = "range",
-      description = {"Reads keys.", KEYS_MUST_EXIST})
+      description = {"Reads keys.", WRITE_FIRST})
   public static final class Range implements Callable<Integer> {
     @Mixin LoadOptions load = new LoadOptions();
 
@@ -65,54 +52,14 @@ public final class LoadCommands {
 
     @Override
     public Integer call() {
-      return load.run(RequestTemplate.range(load.keys(), consistency == Consistency.S));
-    }
-  }
-
-  /// `bench txn`.
-  @Command(
-      name = "txn",
-      description = {
-        "Runs transactions.",
-        "put writes --ops keys. compare checks the same keys first. mixed runs both"
-            + " reading and writing transactions, and the keys must exist (see bench "
-            + "range --help)."
-      })
-  public static final class Txn implements Callable<Integer> {
-    @Mixin LoadOptions load = new LoadOptions();
-
-    @Option(names = "--kind", description = "put, compare or mixed.")
-    TxnKind kind = TxnKind.PUT;
-
-    @Option(names = "--ops", description = "Keys per transaction.")
-    int operations = 1;
-
-    @Option(names = "--read-ratio", description = "Share of reads with --kind mixed.")
-    double readRatio = 0.5;
-
-    @Option(names = "--val-size", description = VALUE_SIZE)
-    int valueSize = 8;
-
-    @Override
-    public Integer call() {
-      LoadOptions.checkPositive("--ops", operations);
-      LoadKeys keys = load.keys();
-      return switch (kind) {
-        case PUT -> load.run(RequestTemplate.putTxn(keys, operations, valueSize));
-        case COMPARE -> load.run(RequestTemplate.compareTxn(keys, operations, valueSize));
-        case MIXED ->
-            load.runMixed(
-                RequestTemplate.rangeTxn(keys, operations, false),
-                RequestTemplate.putTxn(keys, operations, valueSize),
-                readRatio);
-      };
+      return load.run(load.keys().reads(consistency == Consistency.S));
     }
   }
 
   /// `bench mixed`.
   @Command(
       name = "mixed",
-      description = {"Reads and writes keys, and measures each separately.", KEYS_MUST_EXIST})
+      description = {"Reads and writes keys.", WRITE_FIRST})
   public static final class Mixed implements Callable<Integer> {
     @Mixin LoadOptions load = new LoadOptions();
 
@@ -127,8 +74,13 @@ public final class LoadCommands {
 
     @Override
     public Integer call() {
-      var reads = RequestTemplate.range(load.keys(), consistency == Consistency.S);
-      return load.runMixed(reads, RequestTemplate.put(load.keys(), valueSize), readRatio);
+      var reads = load.keys().reads(consistency == Consistency.S);
+      var puts = load.keys().puts(valueSize);
+      if (!(readRatio >= 0 && readRatio <= 1)) {
+        throw new IllegalArgumentException("--read-ratio must be between 0 and 1");
+      }
+      return load.run((channel, sequence) ->
+          (Math.random() < readRatio ? reads : puts).send(channel, sequence));
     }
   }
 
@@ -166,38 +118,15 @@ public final class LoadCommands {
 
     @Override
     public Integer call() {
+      LoadOptions.checkPositive("--watchers", watchers);
+      LoadOptions.checkPositive("--streams", streams);
       LoadPlan plan = load.plan();
       try (Connections watching = load.connect(load.endpoints);
-          Connections putting = load.connect(putEndpoints == null ? load.endpoints : putEndpoints);
-          var watches = new WatchLoad(watching, watchers, streams, load.keys())) {
-        WatchLoadResult outcome;
-        LoadPlan events = plan.times(watchers / Math.min(load.keySpaceSize, watchers));
-        try (var _ =
-            ProgressLine.show(load.showsProgress(), watches::delivered, "events", events)) {
-          outcome = watches.run(putting, plan, valueSize);
-        }
-        load.output.print(() -> LoadReport.text(outcome), () -> LoadReport.json(outcome));
-        return outcome.faults().isEmpty() && outcome.puts().errors().isEmpty() ? 0 : 1;
+          Connections putting =
+              load.connect(putEndpoints == null ? load.endpoints : putEndpoints)) {
+        var watches = new WatchLoad(watching, watchers, streams, load.keys());
+        return load.print("events", watches.run(putting, plan, valueSize));
       }
-    }
-  }
-
-  /// `bench lease-keepalive`.
-  @Command(
-      name = "lease-keepalive",
-      description = {
-        "Renews leases.",
-        "Each client has one lease and one stream. The leases expire after the run."
-      })
-  public static final class KeepAlive implements Callable<Integer> {
-    @Mixin LoadOptions load = new LoadOptions();
-
-    @Option(names = "--ttl", paramLabel = "SECONDS", description = "TTL of the leases.")
-    long ttlSeconds = 60;
-
-    @Override
-    public Integer call() {
-      return load.run(open -> new KeepAliveWorkload(open, load.clients, ttlSeconds));
     }
   }
 }

@@ -1,18 +1,16 @@
 package io.kvorum.bench.cli;
 
-import io.kvorum.bench.load.BenchWorkload;
 import io.kvorum.bench.load.Connections;
 import io.kvorum.bench.load.Load;
 import io.kvorum.bench.load.LoadKeys;
 import io.kvorum.bench.load.LoadPlan;
-import io.kvorum.bench.load.LoadReport;
-import io.kvorum.bench.load.LoadResult;
-import io.kvorum.bench.load.ProgressLine;
-import io.kvorum.bench.load.RequestTemplate;
 import io.kvorum.bench.load.SecurityOptions;
-import io.kvorum.bench.load.UnaryWorkload;
+import io.kvorum.bench.results.BenchMetric;
+import io.kvorum.bench.results.LoadResult;
+import io.kvorum.bench.results.ResultTable;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -67,12 +65,6 @@ final class LoadOptions {
 
   @Mixin WriteOutOption output = new WriteOutOption();
 
-  @Option(
-      names = "--progress",
-      negatable = true,
-      description = "Show progress on stderr. Default: only on a terminal.")
-  @Nullable Boolean progress;
-
   private static final long DEFAULT_TOTAL = 10_000;
 
   LoadKeys keys() {
@@ -85,32 +77,20 @@ final class LoadOptions {
     return new LoadPlan(clients, most, duration, rate);
   }
 
-  int run(RequestTemplate requests) {
-    return run(connections -> new UnaryWorkload(connections, requests));
-  }
-
-  int runMixed(RequestTemplate reads, RequestTemplate writes, double readRatio) {
-    if (!(readRatio >= 0 && readRatio <= 1)) {
-      throw new IllegalArgumentException(
-          "--read-ratio is %s; it must be between 0 and 1".formatted(readRatio));
-    }
-    return run(open -> UnaryWorkload.mixed(open, reads, writes, readRatio));
-  }
-
-  /// Runs the load and prints what it measured.
-  ///
-  /// @return the exit code: 1 when a request failed
-  int run(BenchWorkload.Factory workload) {
+  int run(Load.Requests requests) {
     LoadPlan plan = plan();
     try (Connections open = connect(endpoints)) {
-      var load = new Load(open.loop(), plan, workload.on(open));
-      LoadResult outcome;
-      try (var _ = ProgressLine.show(showsProgress(), load::answered, "requests", plan)) {
-        outcome = load.run();
-      }
-      output.print(() -> LoadReport.text(outcome), () -> LoadReport.json(outcome));
-      return outcome.errors().isEmpty() ? 0 : 1;
+      return print("requests", Load.run(open, plan, requests));
     }
+  }
+
+  /// Returns the exit code: 1 if a request has failed.
+  int print(String unit, LoadResult result) {
+    var table = new ResultTable(List.of("store"), List.of(String.join(",", endpoints)));
+    table.add(unit, 0, result.figures());
+    table.add(unit, 0, Map.of(BenchMetric.SECONDS, result.seconds()));
+    result.errors().forEach((error, count) -> table.addFailure(count + " × " + error));
+    return output.print(table);
   }
 
   /// Opens `--conns` connections to the members.
@@ -125,9 +105,5 @@ final class LoadOptions {
     if (value < 1) {
       throw new IllegalArgumentException("%s is %d; it must be 1 or more".formatted(option, value));
     }
-  }
-
-  boolean showsProgress() {
-    return progress != null ? progress : ProgressLine.onTerminal();
   }
 }

@@ -1,6 +1,7 @@
 package io.kvorum.bench.cli;
 
 import io.kvorum.bench.cluster.SystemUnderTest;
+import io.kvorum.testkit.ProjectRoot;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +28,6 @@ final class SystemsOptions {
   Path dataDirectory() {
     return directory != null
         ? directory.toAbsolutePath()
-        : SystemUnderTest.projectRoot().resolve("target/bench");
+        : ProjectRoot.find().resolve("target/bench");
   }
 }

@@ -1,6 +1,7 @@
 package io.kvorum.bench.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kvorum.bench.results.ResultTable;
 import java.util.function.Supplier;
 import picocli.CommandLine.Option;
 
@@ -16,6 +17,12 @@ final class WriteOutOption {
       names = {"-w", "--write-out"},
       description = "Output format: simple or json.")
   Format format = Format.SIMPLE;
+
+  /// Returns the exit code.
+  int print(ResultTable results) {
+    print(results::text, results::json);
+    return results.hasFailures() ? 1 : 0;
+  }
 
   void print(Supplier<String> text, Supplier<JsonNode> json) {
     switch (format) {

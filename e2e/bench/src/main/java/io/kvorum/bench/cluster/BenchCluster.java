@@ -18,6 +18,9 @@ import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
+import io.kvorum.testkit.Certificates;
+import io.kvorum.testkit.Pacing;
+import io.kvorum.testkit.Program;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -33,7 +36,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -59,23 +61,22 @@ public final class BenchCluster implements AutoCloseable {
   private static final ChannelFactory CHANNELS =
       new ChannelFactory("bench-control", ChannelFactory.Timeouts.DEFAULT);
 
-  /// Members count as idle when they stay below this share of a CPU for half a second. Three
-  /// members that only exchange heartbeats use a few percent.
+  /// Members count as idle when they stay below this share of a CPU. Three members that only
+  /// exchange heartbeats use a few percent.
   private static final double REST_CPU_SHARE = 0.15;
 
-  private static final int MAX_REST_POLLS = 40;
+  private static final int MAX_REST_POLLS = 100;
 
   /// Ports are below Linux's ephemeral range, where an outgoing connection could take them first.
-  private static final int FIRST_PORT = 10_000;
+  private static final int FIRST_PORT = 15_000;
 
-  private static final int PORTS = 20_000;
+  private static final int PORTS = 15_000;
   private static final AtomicInteger nextPort =
       new AtomicInteger(ThreadLocalRandom.current().nextInt(PORTS));
 
   private final SystemUnderTest system;
   private final IntFunction<List<String>> commandPrefix;
   private final Path directory;
-  private final Optional<BenchCertificates> certificates;
   private final SecurityOptions security;
   private final List<String> peers = new ArrayList<>();
   private final List<ClientEndpoint> endpoints = new ArrayList<>();
@@ -102,9 +103,7 @@ public final class BenchCluster implements AutoCloseable {
     }
     Runtime.getRuntime().addShutdownHook(hook);
     try {
-      certificates =
-          system.tls() ? Optional.of(new BenchCertificates(directory)) : Optional.empty();
-      security = certificates.map(BenchCertificates::client).orElseGet(SecurityOptions::new);
+      security = system.tls() ? issueCertificates() : new SecurityOptions();
       IntStream.range(0, size).forEach(_ -> peers.add(system.peerUrl(freePort())));
       long begun = System.nanoTime();
       IntStream.range(0, size).forEach(_ -> launch("new"));
@@ -114,6 +113,20 @@ public final class BenchCluster implements AutoCloseable {
       close();
       throw e;
     }
+  }
+
+  /// One certificate serves members and clients. Both ends of a connection verify the other.
+  private SecurityOptions issueCertificates() {
+    try {
+      new Certificates(directory).issue("all", "IP:127.0.0.1");
+    } catch (Exception e) {
+      throw new IllegalStateException("cannot write certificates to " + directory + ": " + e, e);
+    }
+    return SecurityOptions.ofFiles(file("ca.crt"), file("all.crt"), file("all.key"));
+  }
+
+  private Path file(String name) {
+    return directory.resolve(name);
   }
 
   private static int freePort() {
@@ -151,10 +164,15 @@ public final class BenchCluster implements AutoCloseable {
             "--initial-cluster=" + cluster,
             "--initial-cluster-state=" + state,
             "--quota-backend-bytes=" + QUOTA_BYTES));
-    // Of two quotas, the last counts.
-    system.command().stream().filter(word -> word.startsWith("--quota")).forEach(command::add);
-    certificates.ifPresent(files -> command.addAll(files.memberFlags()));
-    members.add(new ServerProcess(command, directory.resolve("m" + number + ".out")));
+    if (system.tls()) {
+      for (String port : List.of("--", "--peer-")) {
+        command.add(port + "cert-file=" + file("all.crt"));
+        command.add(port + "key-file=" + file("all.key"));
+        command.add(port + "trusted-ca-file=" + file("ca.crt"));
+        command.add(port + "client-cert-auth");
+      }
+    }
+    members.add(new ServerProcess(command));
     endpoints.add(endpoint);
   }
 
@@ -174,33 +192,48 @@ public final class BenchCluster implements AutoCloseable {
     return members.get(number);
   }
 
-  /// Restarts a stopped member. Returns the seconds until it has answered a linearizable read.
-  public double restart(int number) {
+  /// Restarts stopped members. Returns the seconds until each has answered a linearizable read.
+  public double restart(int... numbers) {
     long begun = System.nanoTime();
     synchronized (this) {
       checkNotRemoved();
-      members.get(number).start();
+      IntStream.of(numbers).forEach(number -> members.get(number).start());
     }
     var read = RangeRequest.newBuilder().setKey(KEY).build();
-    await(number, "a read", channel -> kv(channel, LONG_CALL).range(read).hasHeader());
+    for (int number : numbers) {
+      await(number, "a read", channel -> kv(channel, LONG_CALL).range(read).hasHeader());
+    }
     return secondsSince(begun);
   }
 
-  /// Restarts a stopped member as the operator would, and waits until its readiness probe passes.
-  public void restartUntilReady(int number) {
-    // etcd ignores this variable.
-    members.get(number).setVariable("ETCD_WARM_UP", "30s");
-    double _ = restart(number);
-    awaitReady();
+  /// The flags with which etcd's Go programs reach all members.
+  public List<String> clientFlags() {
+    var flags = new ArrayList<>(List.of("--endpoints=" + addresses(endpoints)));
+    if (system.tls()) {
+      flags.addAll(
+          List.of(
+              "--cacert=" + file("ca.crt"),
+              "--cert=" + file("all.crt"),
+              "--key=" + file("all.key")));
+    }
+    return flags;
   }
 
-  /// Saves a snapshot of the first member with `etcdctl`. Returns the seconds that it took.
-  public double saveSnapshot() {
-    var command =
-        new ArrayList<>(List.of("etcdctl", "snapshot", "save", directory + "/snapshot.db"));
-    command.add("--endpoints=" + system.clientUrl(endpoints.getFirst()));
-    certificates.ifPresent(files -> command.addAll(files.etcdctlFlags()));
+  public static String addresses(List<ClientEndpoint> members) {
+    return members.stream().map(ClientEndpoint::authority).collect(Collectors.joining(","));
+  }
+
+  /// Runs `etcdctl`, which must succeed. Returns the seconds that it took.
+  public double etcdctl(String... arguments) {
+    var command = new ArrayList<>(List.of("etcdctl", "--dial-timeout=1m", "--command-timeout=30m"));
+    command.addAll(clientFlags());
+    command.addAll(List.of(arguments));
     return secondsToRun(command);
+  }
+
+  /// Saves a snapshot of the only member. Returns the seconds that it took.
+  public double saveSnapshot() {
+    return etcdctl("snapshot", "save", directory + "/snapshot.db");
   }
 
   /// Restores that snapshot in place of the only member, which has stopped. Returns the seconds
@@ -222,18 +255,17 @@ public final class BenchCluster implements AutoCloseable {
     return seconds;
   }
 
-  private double secondsToRun(List<String> command) {
+  private static double secondsToRun(List<String> command) {
     long begun = System.nanoTime();
-    var tool = new ServerProcess(command, directory.resolve("tool.out"));
-    if (tool.awaitExit() != 0) {
-      throw tool.failure(String.join(" ", command) + " failed");
+    Program.Result result = ServerProcess.launch(command).run(ServerProcess.EXIT_BOUND);
+    if (result.exitCode() != 0) {
+      throw new IllegalStateException(String.join(" ", command) + " failed: " + result.errors());
     }
     return secondsSince(begun);
   }
 
   /// Adds a learner and starts it. Returns the seconds until it has applied everything that the
-  /// leader had. A client writes meanwhile: in an idle cluster, a member of etcd 3.6 that joins by
-  /// a snapshot never begins to serve.
+  /// leader had.
   public double addMember() {
     int leader = indexOfLeader();
     long wanted = call(leader, BenchCluster::status).getRaftAppliedIndex();
@@ -252,13 +284,7 @@ public final class BenchCluster implements AutoCloseable {
                     .hasMember());
     launch("existing");
     int added = members.size() - 1;
-    try (var writer = Executors.newSingleThreadScheduledExecutor();
-        Connections connections = connectToLeader(1)) {
-      var _ =
-          writer.scheduleWithFixedDelay(
-              () -> put(connections.channel(0)), 0, 100, TimeUnit.MILLISECONDS);
-      await(added, "catching up", channel -> status(channel).getRaftAppliedIndex() >= wanted);
-    }
+    await(added, "catching up", channel -> status(channel).getRaftAppliedIndex() >= wanted);
     double seconds = secondsSince(begun);
     if (!call(added, BenchCluster::countKeys).equals(call(leader, BenchCluster::countKeys))) {
       throw new IllegalStateException("the added member's key count differs from the leader's");
@@ -378,11 +404,15 @@ public final class BenchCluster implements AutoCloseable {
     }
   }
 
-  /// The sum of a member's series of that name. Fails if it has none.
-  public long metric(int number, String name) {
+  /// The sum of all members' series of that name. Fails if one has none.
+  public long metric(String name) {
     return (long)
-        maybeMetric(number, name)
-            .orElseThrow(() -> new IllegalStateException("a member lacks the metric " + name));
+        IntStream.range(0, members.size())
+            .mapToDouble(number ->
+                maybeMetric(number, name)
+                    .orElseThrow(
+                        () -> new IllegalStateException("a member lacks the metric " + name)))
+            .sum();
   }
 
   public OptionalDouble maybeMetric(int number, String name) {
@@ -409,10 +439,18 @@ public final class BenchCluster implements AutoCloseable {
   }
 
   /// Writes each member's log to `PREFIX-mN.log`, where it outlives the cluster.
-  public void saveLogs(Path prefix) throws IOException {
-    for (int number = 0; number < members.size(); number++) {
-      Files.write(Path.of(prefix + "-m" + number + ".log"), members.get(number).output());
+  public void saveLogs(Path prefix) {
+    try {
+      for (int number = 0; number < members.size(); number++) {
+        Files.write(Path.of(prefix + "-m" + number + ".log"), members.get(number).output());
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot save the logs as " + prefix, e);
     }
+  }
+
+  public double compilerSeconds() {
+    return members.stream().mapToDouble(ServerProcess::compilerSeconds).sum();
   }
 
   public double cpuSeconds() {
@@ -436,24 +474,15 @@ public final class BenchCluster implements AutoCloseable {
         : Stream.of(children).mapToLong(BenchCluster::size).sum();
   }
 
-  /// Waits until the members are idle, or for 20 seconds.
-  public void awaitRest() {
+  /// Waits until the members are idle for one window, or gives up.
+  public void awaitRest(Duration window) {
     for (int poll = 0; poll < MAX_REST_POLLS; poll++) {
       double before = cpuSeconds();
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(500));
-      if (cpuSeconds() - before < REST_CPU_SHARE / 2) {
+      Pacing.pause(window);
+      if (cpuSeconds() - before < REST_CPU_SHARE * window.toNanos() / 1e9) {
         return;
       }
     }
-  }
-
-  /// A command prefix that sizes a member for this much memory, without a limit. etcd ignores it.
-  public static List<String> sizedFor(long bytes) {
-    String options = System.getenv().getOrDefault("KVORUM_JAVA_OPTS", "");
-    return List.of(
-        "env",
-        "ETCD_MEMORY_REQUEST_BYTES=" + bytes,
-        "KVORUM_JAVA_OPTS=-XX:MaxRAM=%d %s".formatted(bytes, options));
   }
 
   /// The seconds since a value of `System.nanoTime`.

@@ -1,7 +1,6 @@
 package io.kvorum.bench.cluster;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -11,22 +10,19 @@ import java.nio.file.Path;
 /// at least 1 ms. The Go program `clouddisk` serves it.
 public final class CloudDisk implements AutoCloseable {
   private final Path directory;
-  private final Process process;
+  private final GoProgram server;
 
   /// Mounts it below `base`. It has no limits until [#limit].
   public CloudDisk(Path base) {
-    Path program = SystemUnderTest.projectRoot().resolve("target/tools/bin/clouddisk");
+
     try {
       directory = Files.createTempDirectory(Files.createDirectories(base), "disk-");
-      process =
-          new ProcessBuilder(program.toString(), directory.toString())
-              .redirectError(ProcessBuilder.Redirect.INHERIT)
-              .start();
-      awaitAnswer();
     } catch (IOException e) {
-      throw new UncheckedIOException(
-          "cannot mount a disk (" + e + "); run ./kvorum test --prepare, and then as root", e);
+      throw new UncheckedIOException("cannot create a directory in " + base, e);
     }
+    // When the JVM exits it kills only the shell, so that the program can still unmount.
+    server =
+        new GoProgram(Program.command("sh", "-c", "clouddisk \"$0\"; exit", directory.toString()));
   }
 
   public Path mountPoint() {
@@ -34,24 +30,13 @@ public final class CloudDisk implements AutoCloseable {
   }
 
   public void limit() {
-    try {
-      process.outputWriter(UTF_8).append('\n').flush();
-      awaitAnswer();
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot limit the disk", e);
-    }
+    server.writeLine("");
+    String _ = server.readLine();
   }
 
-  private void awaitAnswer() throws IOException {
-    if (process.inputReader(UTF_8).readLine() == null) {
-      throw new IOException("clouddisk has exited");
-    }
-  }
-
-  /// The program ignores the signal, and cleans up because its input is closed.
   @Override
   public void close() {
-    process.destroy();
-    process.onExit().join();
+    server.program().endInput();
+    int _ = server.program().awaitExit(ServerProcess.EXIT_BOUND);
   }
 }

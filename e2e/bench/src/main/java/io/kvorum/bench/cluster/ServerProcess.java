@@ -1,5 +1,6 @@
 package io.kvorum.bench.cluster;
 
+import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -11,79 +12,54 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// A child process: its log file, CPU time and memory.
+/// A member's [Program], with its CPU time, memory and writes.
 public final class ServerProcess {
 
   private static final int LOG_LINES_SHOWN = 15;
-  private static final long EXIT_TIMEOUT_SECONDS = 1_800;
+  static final Duration EXIT_BOUND = Duration.ofMinutes(30);
 
   private static final Duration IDLE_WINDOW = Duration.ofMillis(4);
   private static final double IDLE_CPU_SECONDS = 0.0005;
   private static final int MAX_IDLE_POLLS = 30_000;
   private static final int PAGE_BYTES = 4096;
 
-  private final ProcessBuilder builder;
-  private final Path log;
+  private final Program.Launch launch;
   private final Map<Path, Long> compilerNanos = new HashMap<>();
-  private Process process;
+  private Program process;
   private long writtenBytes;
   private long dirtiedBefore;
   private long boundBefore;
   private long sentBefore;
 
   /// Starts the process.
-  ServerProcess(List<String> command, Path log) {
-    this.log = log;
-    this.builder =
-        new ProcessBuilder(command)
-            .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
-    // The launcher has just built everything. Its check for newer sources would distort start
-    // times.
-    builder.environment().put("KVORUM_BUILD", "skip");
-    builder.environment().put("ETCDCTL_API", "3");
-    this.process = launch(builder);
+  ServerProcess(List<String> command) {
+    launch = launch(command);
+    process = launch.start();
   }
 
-  private static Process launch(ProcessBuilder builder) {
-    try {
-      return builder.start();
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot start " + builder.command().getFirst(), e);
-    }
+  /// The launcher's check for newer sources would distort start times.
+  static Program.Launch launch(List<String> command) {
+    return Program.command(command).asShipped().environment("KVORUM_BUILD", "skip");
   }
 
   /// Starts the process again after it has exited.
   void start() {
-    process = launch(builder);
-  }
-
-  /// Sets a variable for the next start.
-  void setVariable(String name, String value) {
-    builder.environment().put(name, value);
+    process = launch.start();
   }
 
   /// Fails with the tail of the log if the process has exited.
   public void checkAlive() {
     if (!process.isAlive()) {
-      throw failure("a member exited with code " + process.exitValue());
+      throw failure("a member exited with code " + process.awaitExit(EXIT_BOUND));
     }
   }
 
   /// The exit code and the tail of the log, if the process has exited by then.
   public Optional<String> exitWithin(Duration wait) {
-    return endsWithin(wait)
-        ? Optional.ofNullable(failure("it exited with code " + process.exitValue()).getMessage())
+    return process.endsWithin(wait)
+        ? Optional.ofNullable(
+            failure("it exited with code " + process.awaitExit(EXIT_BOUND)).getMessage())
         : Optional.empty();
-  }
-
-  private boolean endsWithin(Duration wait) {
-    try {
-      return process.waitFor(wait);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while waiting for a process", e);
-    }
   }
 
   IllegalStateException failure(String what) {
@@ -97,7 +73,7 @@ public final class ServerProcess {
   }
 
   List<String> output() {
-    return read(log);
+    return (process.output() + process.errors()).lines().toList();
   }
 
   /// User and system time of all its threads so far.
@@ -113,10 +89,12 @@ public final class ServerProcess {
 
   /// Waits for that long, and then until its background work is done, or for about two minutes.
   public void awaitIdle(Duration least) {
-    boolean _ = endsWithin(least);
+    boolean _ = process.endsWithin(least);
     for (int poll = 0; poll < MAX_IDLE_POLLS; poll++) {
       double before = cpuSeconds();
-      if (!endsWithin(IDLE_WINDOW) && cpuSeconds() - before < IDLE_CPU_SECONDS && isAsleep()) {
+      if (!process.endsWithin(IDLE_WINDOW)
+          && cpuSeconds() - before < IDLE_CPU_SECONDS
+          && isAsleep()) {
         return;
       }
     }
@@ -142,8 +120,9 @@ public final class ServerProcess {
     }
   }
 
-  /// The part of its CPU time that a JVM's compilers took, as of the last [#awaitIdle].
+  /// The part of its CPU time that a JVM's compilers took.
   public double compilerSeconds() {
+    boolean _ = isAsleep();
     return compilerNanos.values().stream().mapToLong(Long::longValue).sum() / 1e9;
   }
 
@@ -184,21 +163,12 @@ public final class ServerProcess {
 
   /// Sends SIGTERM and waits for the exit.
   public void stop() {
-    process.destroy();
-    int _ = awaitExit();
+    process.signal("TERM");
+    int _ = process.awaitExit(EXIT_BOUND);
   }
 
   /// Sends SIGKILL and waits for the exit.
   public void kill() {
-    process.destroyForcibly().onExit().join();
-  }
-
-  /// Returns the exit code.
-  int awaitExit() {
-    if (!endsWithin(Duration.ofSeconds(EXIT_TIMEOUT_SECONDS))) {
-      kill();
-      throw failure(builder.command().getFirst() + " did not end in time");
-    }
-    return process.exitValue();
+    process.close();
   }
 }

@@ -1,10 +1,11 @@
 package io.kvorum.bench.cluster;
 
 import io.kvorum.node.client.ClientEndpoint;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import io.kvorum.testkit.Program;
+import io.kvorum.testkit.ProjectRoot;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -12,8 +13,10 @@ import java.util.stream.Stream;
 /// A server that takes part in a comparison.
 ///
 /// @param command the program and its first arguments; etcd's flags follow
+/// @param restoringTool the program that has `snapshot restore`
 /// @param tls whether clients and peers use TLS, with certificates on both ends
-public record SystemUnderTest(String name, List<String> command, boolean tls) {
+public record SystemUnderTest(
+    String name, String version, List<String> command, List<String> restoringTool, boolean tls) {
 
   private static final String PEER_TLS = "--peer-auto-tls";
 
@@ -22,31 +25,50 @@ public record SystemUnderTest(String name, List<String> command, boolean tls) {
 
   /// The same server with certificates for clients and peers.
   public SystemUnderTest withTls() {
-    return new SystemUnderTest(name, command, true);
+    return new SystemUnderTest(name, version, command, restoringTool, true);
   }
 
-  /// The same server with peer TLS. Unless it has certificates, it signs its own.
+  /// The same server with peer TLS, for which it signs its own certificates.
   public SystemUnderTest withPeerTls() {
-    return tls ? this : new SystemUnderTest(name, commandWith(PEER_TLS), false);
+    return with(PEER_TLS);
   }
 
-  private List<String> commandWith(String flag) {
-    return Stream.concat(command.stream(), Stream.of(flag)).toList();
+  /// The same server with the warm-up that the operator gives it.
+  public SystemUnderTest withWarmUp() {
+    return isKvorum() ? with("--warm-up=30s") : this;
   }
 
-  /// The program that has `snapshot restore`. etcd has it in `etcdutl`, and up to 3.4 in `etcdctl`.
-  List<String> restoringTool() {
-    if (command.contains("node")) {
-      return List.of(command.getFirst(), "ctl");
-    }
-    Path beside = Path.of(command.getFirst()).getParent();
-    return List.of(
-        Stream.of((beside == null ? System.getenv("PATH") : beside.toString()).split(":", -1))
-            .map(directory -> Path.of(directory, "etcdutl"))
-            .filter(Files::isExecutable)
-            .map(Path::toString)
-            .findFirst()
-            .orElse("etcdctl"));
+  /// Sizes a member for this much memory, without a limit. etcd ignores it.
+  public SystemUnderTest sizedFor(long bytes) {
+    String options = System.getenv().getOrDefault("KVORUM_JAVA_OPTS", "");
+    return under(
+        List.of(
+            "env",
+            "ETCD_MEMORY_REQUEST_BYTES=" + bytes,
+            "KVORUM_JAVA_OPTS=-XX:MaxRAM=%d %s".formatted(bytes, options)));
+  }
+
+  /// Has another program, such as `env`, run the server. It must keep the process ID.
+  public SystemUnderTest under(List<String> wrapper) {
+    return new SystemUnderTest(
+        name,
+        version,
+        Stream.concat(wrapper.stream(), command.stream()).toList(),
+        restoringTool,
+        tls);
+  }
+
+  public SystemUnderTest with(String flag) {
+    return new SystemUnderTest(
+        name,
+        version,
+        Stream.concat(command.stream(), Stream.of(flag)).toList(),
+        restoringTool,
+        tls);
+  }
+
+  public boolean isKvorum() {
+    return version.startsWith("Kvorum");
   }
 
   String clientUrl(ClientEndpoint endpoint) {
@@ -57,61 +79,36 @@ public record SystemUnderTest(String name, List<String> command, boolean tls) {
     return (tls || command.contains(PEER_TLS) ? "https" : "http") + "://127.0.0.1:" + port;
   }
 
-  /// Asks the program for its product and version, such as "etcd 3.6.5".
-  public String version() {
-    try {
-      Path log = Files.createTempFile("version", ".out");
-      log.toFile().deleteOnExit();
-      var process = new ServerProcess(commandWith("--version"), log);
-      int _ = process.awaitExit();
-      return VERSION
-          .matcher(String.join("\n", process.output()))
-          .results()
-          .map(match -> match.group(1) + " " + match.group(2))
-          .reduce("of an unknown version", (_, last) -> last);
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot create a temporary file", e);
-    }
-  }
-
-  /// `etcd`, `kvorum` (of this project), `NAME=PROGRAM`, or `NAME=CHECKOUT` of a built Kvorum.
+  /// `etcd` (the tests' reference), `kvorum` (of this project), `NAME=PROGRAM`, or `NAME=CHECKOUT`
+  /// of a built Kvorum.
   public static SystemUnderTest parse(String text) {
-    int equals = text.indexOf('=');
-    if (equals > 0) {
-      String path = text.substring(equals + 1);
-      List<String> command =
-          Files.isDirectory(Path.of(path)) ? List.of(path + "/kvorum", "node") : List.of(path);
-      return new SystemUnderTest(text.substring(0, equals), command, false);
+    String[] parts = text.split("=", 2);
+    Path path =
+        switch (text) {
+          case "etcd" -> Program.tools().resolve("etcd");
+          case "kvorum" -> ProjectRoot.find();
+          default -> Path.of(parts[parts.length - 1]).toAbsolutePath();
+        };
+    if (!Files.exists(path)) {
+      throw new IllegalArgumentException(
+          "--systems: %s is missing; use etcd, kvorum, NAME=PROGRAM or NAME=CHECKOUT"
+              .formatted(path));
     }
-    return switch (text) {
-      case "etcd" -> new SystemUnderTest(text, List.of(etcd()), false);
-      case "kvorum" -> new SystemUnderTest(text, List.of(launcher().toString(), "node"), false);
-      default ->
-          throw new IllegalArgumentException(
-              "--systems: '%s' is unknown; use etcd, kvorum or NAME=PROGRAM".formatted(text));
-    };
+    return Files.isDirectory(path)
+        ? of(parts[0], List.of(path + "/kvorum", "node"), List.of(path + "/kvorum", "ctl"))
+        : of(
+            parts[0], List.of(path.toString()), List.of(path.resolveSibling("etcdutl").toString()));
   }
 
-  /// The project's root: set by the launcher, or else found by searching up from the working
-  /// directory.
-  public static Path projectRoot() {
-    Path at = Path.of(System.getProperty("kvorum.root", "")).toAbsolutePath();
-    while (at != null && !Files.isExecutable(at.resolve("kvorum"))) {
-      at = at.getParent();
-    }
-    if (at == null) {
-      throw new IllegalStateException("cannot find the launcher 'kvorum' in any parent directory");
-    }
-    return at;
-  }
-
-  /// The tests' reference if it is built, or else the one on the PATH.
-  private static String etcd() {
-    Path reference = projectRoot().resolve("target/tools/bin/etcd");
-    return Files.isExecutable(reference) ? reference.toString() : "etcd";
-  }
-
-  private static Path launcher() {
-    return projectRoot().resolve("kvorum");
+  private static SystemUnderTest of(String name, List<String> command, List<String> restoringTool) {
+    String output =
+        ServerProcess.launch(command).with("--version").run(Duration.ofMinutes(2)).output();
+    String version =
+        VERSION
+            .matcher(output)
+            .results()
+            .map(match -> match.group(1) + " " + match.group(2))
+            .reduce("of an unknown version", (_, last) -> last);
+    return new SystemUnderTest(name, version, command, restoringTool, false);
   }
 }

@@ -1,4 +1,4 @@
-/// `bench compare`: the scenarios, their targets and the table of results.
+/// `bench compare`: the cases, and the rounds in which the systems take turns.
 @NullMarked
 package io.kvorum.bench.compare;
 

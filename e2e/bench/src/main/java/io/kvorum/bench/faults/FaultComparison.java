@@ -1,10 +1,12 @@
 package io.kvorum.bench.faults;
 
 import io.kvorum.bench.cluster.BenchCluster;
+import io.kvorum.bench.cluster.GoProgram;
 import io.kvorum.bench.cluster.SystemUnderTest;
 import io.kvorum.bench.faults.FaultTable.Result;
+import io.kvorum.testkit.Program;
 import java.io.IOException;
-import java.lang.ProcessBuilder.Redirect;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -20,8 +22,7 @@ import java.util.stream.Gatherers;
 ///
 /// @param seconds how long each fault lasts
 /// @param directory gets the clusters' data, and keeps the logs
-public record FaultComparison(
-    List<SystemUnderTest> systems, Path goClient, int seconds, Path directory) {
+public record FaultComparison(List<SystemUnderTest> systems, int seconds, Path directory) {
 
   /// Before a fault each member serves a client this long, so that no first call is measured.
   private static final int WARM_UP_SECONDS = 3;
@@ -33,13 +34,8 @@ public record FaultComparison(
   public String run(List<Fault> faults, int sideBySide)
       throws IOException, InterruptedException, ExecutionException {
     Firewall.setUp();
-    Process delayLine =
-        new ProcessBuilder("setsid", goClient.resolveSibling("delayline").toString(), "100ms")
-            .redirectError(Redirect.INHERIT)
-            .start();
-    if (delayLine.inputReader().readLine() == null) {
-      throw new IOException("the delay line has not started");
-    }
+    // It ends with this program.
+    var _ = new GoProgram(Program.command("setsid", "delayline", "100ms"));
     var results = new ArrayList<Result>();
     for (List<Fault> batch : faults.stream().gather(Gatherers.windowFixed(sideBySide)).toList()) {
       // All clusters start first, because a start takes the CPU from those that are measured.
@@ -73,21 +69,21 @@ public record FaultComparison(
   private Result measure(BenchCluster cluster, Fault fault, String name, boolean onLeader)
       throws IOException, InterruptedException {
     cluster.awaitReady();
-    warmUp(cluster, directory.resolve(name + "-warm-up.log"));
+    warmUp(cluster);
     int victim = (cluster.indexOfLeader() + (onLeader ? 0 : 1)) % 3;
     String role = onLeader ? "leader" : "follower";
     String address = cluster.endpoints().get(victim).authority();
     Path log = directory.resolve(name + "-" + role);
     try (var service = new ClientService(cluster, victim);
-        var client = new GoClient(goClient, service.address(), Path.of(log + "-service.log"));
-        var direct = new GoClient(goClient, address, Path.of(log + "-direct.log"))) {
+        var client = connect(service.address());
+        var direct = connect(address)) {
       var ready = new TreeMap<Integer, List<Integer>>();
       ready.put(0, service.followReadiness());
       Instant begun = Instant.now();
       try (var injection = new Injection(cluster)) {
         injection.begin(fault, victim);
-        client.startCalls(seconds);
-        direct.startCalls(seconds);
+        client.writeLine(Integer.toString(seconds));
+        direct.writeLine(Integer.toString(seconds));
         long start = System.nanoTime();
         // kube-proxy also updates its rules at most once a second.
         for (int second = 1; second <= seconds; second++) {
@@ -99,19 +95,27 @@ public record FaultComparison(
         }
         Thread.sleep(OVERLAP);
       }
-      var result = new Result(fault, role, client.experience(), direct.experience());
+      var result =
+          new Result(fault, role, client.result(Experience.class), direct.result(Experience.class));
+      Files.writeString(Path.of(log + "-service.log"), client.program().errors());
+      Files.writeString(Path.of(log + "-direct.log"), direct.program().errors());
       System.err.printf(
           "%s on m%d at %s: ready by second %s, %s%n", name, victim, begun, ready, result);
       return result;
     }
   }
 
-  private void warmUp(BenchCluster cluster, Path log) throws IOException {
+  private static void warmUp(BenchCluster cluster) {
     for (var endpoint : cluster.endpoints()) {
-      try (var client = new GoClient(goClient, endpoint.authority(), log)) {
-        client.startCalls(WARM_UP_SECONDS);
-        var _ = client.experience();
+      try (GoProgram client = connect(endpoint.authority())) {
+        client.writeLine(Integer.toString(WARM_UP_SECONDS));
+        var _ = client.result(Experience.class);
       }
     }
+  }
+
+  /// Returns when the client holds its lock. A line with a number of seconds starts its calls.
+  private static GoProgram connect(String address) {
+    return new GoProgram(Program.command("setsid", "goclient", "faults", address));
   }
 }

@@ -5,7 +5,6 @@ import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
 
-import io.kvorum.bench.faults.GoClient.Experience;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.Function;

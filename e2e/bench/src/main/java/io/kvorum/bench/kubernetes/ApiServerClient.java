@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.Status;
 import io.kvorum.bench.load.Connections;
+import io.kvorum.bench.load.FutureCall;
 import io.kvorum.node.proto.etcd.Compare;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;

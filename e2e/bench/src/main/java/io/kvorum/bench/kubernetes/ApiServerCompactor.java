@@ -2,6 +2,7 @@ package io.kvorum.bench.kubernetes;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
+import io.kvorum.bench.load.FutureCall;
 import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.Compare;
 import io.kvorum.node.proto.etcd.KVGrpc;

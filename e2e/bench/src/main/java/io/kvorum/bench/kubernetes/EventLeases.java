@@ -1,6 +1,7 @@
 package io.kvorum.bench.kubernetes;
 
 import io.grpc.Channel;
+import io.kvorum.bench.load.FutureCall;
 import io.kvorum.node.proto.etcd.LeaseGrantRequest;
 import io.kvorum.node.proto.etcd.LeaseGrantResponse;
 import io.kvorum.node.proto.etcd.LeaseGrpc;

@@ -3,7 +3,7 @@ package io.kvorum.bench.kubernetes;
 import io.kvorum.bench.cluster.BenchCluster;
 import io.kvorum.bench.cluster.SystemUnderTest;
 import io.kvorum.bench.load.Connections;
-import io.kvorum.bench.load.ProgressLine;
+import io.kvorum.bench.load.Progress;
 import io.kvorum.bench.load.SecurityOptions;
 import io.kvorum.node.client.ClientEndpoint;
 import java.nio.file.Path;
@@ -37,15 +37,14 @@ public record KubernetesRun(
 
   /// Runs on a new cluster of each system in turn, with TLS.
   public KubernetesTable onSystems(List<SystemUnderTest> systems, int members, Path directory) {
-    List<String> versions = systems.stream().map(SystemUnderTest::version).toList();
+
     var all = new ArrayList<SystemTrials>();
-    for (int i = 0; i < systems.size(); i++) {
-      SystemUnderTest system = systems.get(i).withTls();
+    for (SystemUnderTest plain : systems) {
+      SystemUnderTest system = plain.withTls();
       String description =
-          "%s, %d member%s with TLS".formatted(versions.get(i), members, members == 1 ? "" : "s");
-      ProgressLine.say(system.name() + ": " + description);
-      try (var cluster =
-          new BenchCluster(system, members, directory, _ -> BenchCluster.sizedFor(MEMORY_BYTES))) {
+          "%s, %d member%s with TLS".formatted(system.version(), members, members == 1 ? "" : "s");
+      Progress.say(system.name() + ": " + description);
+      try (var cluster = new BenchCluster(system.sizedFor(MEMORY_BYTES), members, directory)) {
         all.add(
             new TrialSeries(this, cluster.endpoints(), cluster.security(), Optional.of(cluster))
                 .run(system.name(), description));

@@ -1,6 +1,7 @@
 package io.kvorum.bench.kubernetes;
 
 import io.kvorum.bench.load.Connections;
+import io.kvorum.bench.load.FutureCall;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -1,6 +1,7 @@
 package io.kvorum.bench.kubernetes;
 
 import io.kvorum.bench.load.Connections;
+import io.kvorum.bench.load.FutureCall;
 import io.netty.channel.EventLoop;
 import java.lang.management.ManagementFactory;
 import java.util.List;

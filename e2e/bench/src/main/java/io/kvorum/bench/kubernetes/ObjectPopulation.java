@@ -1,18 +1,16 @@
 package io.kvorum.bench.kubernetes;
 
 import io.grpc.Channel;
-import io.kvorum.bench.load.BenchWorkload;
 import io.kvorum.bench.load.Connections;
+import io.kvorum.bench.load.FutureCall;
 import io.kvorum.bench.load.Load;
 import io.kvorum.bench.load.LoadPlan;
-import io.kvorum.bench.load.LoadResult;
 import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -21,7 +19,6 @@ import java.util.stream.Stream;
 final class ObjectPopulation {
 
   private static final int FILLING_CLIENTS = 32;
-  private static final long FILLING_TIMEOUT_SECONDS = 300;
   private static final int EVENTS_PER_TXN = 125;
 
   final EventLeases eventLeases = new EventLeases();
@@ -64,26 +61,8 @@ final class ObjectPopulation {
 
   private static void fill(
       Connections connections, long count, Function<Channel, CompletableFuture<?>> step) {
-    BenchWorkload work =
-        (client, _, reply) -> {
-          var _ =
-              step.apply(connections.channel(client))
-                  .orTimeout(FILLING_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                  .whenCompleteAsync(
-                      (_, failure) -> {
-                        if (failure == null) {
-                          reply.succeeded(0);
-                        } else {
-                          reply.failed(FutureCall.describe(failure));
-                        }
-                      },
-                      connections.loop());
-        };
-    LoadResult outcome =
-        new Load(connections.loop(), LoadPlan.of(FILLING_CLIENTS, count), work).run();
-    if (outcome.failed() > 0) {
-      throw new IllegalStateException("storing the nodes failed: " + outcome.errors());
-    }
+    Load.run(connections, LoadPlan.of(FILLING_CLIENTS, count), (channel, _) -> step.apply(channel))
+        .checked();
   }
 
   private CompletableFuture<?> addNode(Channel channel) {

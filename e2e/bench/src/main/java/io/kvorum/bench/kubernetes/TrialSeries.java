@@ -3,7 +3,7 @@ package io.kvorum.bench.kubernetes;
 import io.kvorum.bench.cluster.BenchCluster;
 import io.kvorum.bench.cluster.ServerProcess;
 import io.kvorum.bench.load.Connections;
-import io.kvorum.bench.load.ProgressLine;
+import io.kvorum.bench.load.Progress;
 import io.kvorum.bench.load.SecurityOptions;
 import io.kvorum.node.client.ClientEndpoint;
 import java.time.Duration;
@@ -59,16 +59,16 @@ final class TrialSeries {
         SystemTrials.Trial trial =
             measure(new TrialPlan(next.getAsInt(), settings.duration(), TIMEOUT, !settings.find()));
         trials.add(trial);
-        ProgressLine.say("  " + KubernetesTable.progress(trial));
+        Progress.say("  " + KubernetesTable.progress(trial));
         search = search.after(next.getAsInt(), trial.result().passed());
         next = settings.find() ? search.next() : OptionalInt.empty();
       }
       int nodes = settings.find() ? search.passed() : 0;
       for (int attempt = 0; nodes > 0 && attempt < MAX_CONFIRMATIONS; attempt++) {
-        ProgressLine.say(String.format(Locale.ROOT, "  confirming %,d nodes", nodes));
+        Progress.say(String.format(Locale.ROOT, "  confirming %,d nodes", nodes));
         trials.add(
             measure(new TrialPlan(nodes, settings.confirmation(), LIMIT, true)).confirming());
-        ProgressLine.say("  " + KubernetesTable.progress(trials.getLast()));
+        Progress.say("  " + KubernetesTable.progress(trials.getLast()));
         nodes = trials.getLast().result().passed() ? 0 : NodeSearch.below(nodes);
       }
       return new SystemTrials(name, description, trials, Optional.empty());
@@ -91,7 +91,7 @@ final class TrialSeries {
                   TIMEOUT,
                   true));
       left = left.minusNanos((long) Math.ceil(trial.result().seconds() * 1e9));
-      ProgressLine.say("  warm-up, " + KubernetesTable.progress(trial));
+      Progress.say("  warm-up, " + KubernetesTable.progress(trial));
       if (!trial.result().faults().isEmpty()) {
         throw new IllegalStateException("in the warm-up: " + trial.result().faults());
       }
@@ -103,10 +103,10 @@ final class TrialSeries {
     try (var connections =
         new Connections(endpoints, ApiServerClient.CONNECTIONS, security).open()) {
       if (nodes > population.nodeCount()) {
-        ProgressLine.say(String.format(Locale.ROOT, "  storing the objects of %,d nodes", nodes));
+        Progress.say(String.format(Locale.ROOT, "  storing the objects of %,d nodes", nodes));
         population.add(nodes - population.nodeCount(), connections);
       }
-      cluster.ifPresent(BenchCluster::awaitRest);
+      cluster.ifPresent(members -> members.awaitRest(Duration.ofMillis(500)));
       var trial = new KubernetesTrial(plan, connections, population);
       double applying = applySeconds().orElse(0);
       long begun = System.nanoTime();

@@ -1,5 +1,6 @@
 package io.kvorum.bench.kubernetes;
 
+import io.kvorum.bench.load.FutureCall;
 import io.kvorum.bench.load.LatencyHistogram;
 import java.util.EnumMap;
 import java.util.List;

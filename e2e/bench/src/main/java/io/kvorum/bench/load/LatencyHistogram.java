@@ -1,5 +1,8 @@
 package io.kvorum.bench.load;
 
+import io.kvorum.bench.results.LoadResult;
+import java.util.Map;
+import java.util.TreeMap;
 import org.HdrHistogram.Histogram;
 
 /// Takes durations in nanoseconds and reports them in milliseconds, accurate to 1%. Only one thread
@@ -16,12 +19,14 @@ public final class LatencyHistogram {
     return histogram.getTotalCount();
   }
 
-  double meanMillis() {
-    return histogram.getMean() / 1e6;
-  }
-
-  double maxMillis() {
-    return histogram.getMaxValue() / 1e6;
+  /// The result of a load that ends now.
+  LoadResult result(long begunNanos, Map<String, Long> errors) {
+    return new LoadResult(
+        (System.nanoTime() - begunNanos) / 1e9,
+        total(),
+        percentileMillis(0.5),
+        percentileMillis(0.99),
+        new TreeMap<>(errors));
   }
 
   /// The percentile for `share`, which is between 0 and 1.

@@ -1,14 +1,22 @@
 package io.kvorum.bench.load;
 
+import com.google.protobuf.ByteString;
 /// The keys of a load: numbers in a key space, zero-padded to a fixed size.
 ///
 /// @param size the key size in bytes
 /// @param space the number of keys
 /// @param sequential whether keys are chosen in order instead of at random
+import io.grpc.Channel;
+import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.proto.etcd.PutRequest;
+import io.kvorum.node.proto.etcd.RangeRequest;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+
 public record LoadKeys(int size, long space, boolean sequential) {
 
   private static final int MAX_SIZE = 1024;
-  private static final int DECIMAL = 10;
 
   public LoadKeys {
     if (size < 1 || size > MAX_SIZE) {
@@ -26,12 +34,47 @@ public record LoadKeys(int size, long space, boolean sequential) {
     }
   }
 
-  /// Writes the key with this number over `size` bytes.
-  public void write(long number, byte[] into, int offset) {
-    long rest = number;
-    for (int i = offset + size - 1; i >= offset; i--) {
-      into[i] = (byte) ('0' + rest % DECIMAL);
-      rest /= DECIMAL;
+  /// Puts of one random value.
+  public Load.Requests puts(int valueBytes) {
+    ByteString value = value(valueBytes);
+    return (channel, sequence) -> put(channel, choose(sequence), value);
+  }
+
+  /// Reads of single keys, which need not exist.
+  public Load.Requests reads(boolean serializable) {
+    return (channel, sequence) ->
+        FutureCall.start(
+            channel,
+            KVGrpc.getRangeMethod(),
+            RangeRequest.newBuilder()
+                .setKey(key(choose(sequence)))
+                .setSerializable(serializable)
+                .build());
+  }
+
+  CompletableFuture<?> put(Channel channel, long number, ByteString value) {
+    return FutureCall.start(
+        channel,
+        KVGrpc.getPutMethod(),
+        PutRequest.newBuilder().setKey(key(number)).setValue(value).build());
+  }
+
+  /// The number of a request's key.
+  long choose(long sequence) {
+    return sequential ? sequence % space : ThreadLocalRandom.current().nextLong(space);
+  }
+
+  ByteString key(long number) {
+    String digits = Long.toString(number);
+    return ByteString.copyFromUtf8("0".repeat(size - digits.length()) + digits);
+  }
+
+  static ByteString value(int bytes) {
+    if (bytes < 0) {
+      throw new IllegalArgumentException("--val-size is too small");
     }
+    byte[] value = new byte[bytes];
+    new Random(1).nextBytes(value);
+    return ByteString.copyFrom(value);
   }
 }

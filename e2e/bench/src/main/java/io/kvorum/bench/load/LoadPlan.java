@@ -28,18 +28,12 @@ public record LoadPlan(int clients, long total, Duration duration, double rate) 
     return Duration.ofNanos((long) (seconds * 1e9));
   }
 
-  /// Scales the plan by the number of events per request.
-  public LoadPlan times(long factor) {
-    return new LoadPlan(clients, total * factor, duration, rate * factor);
+  boolean isOver(long requests, long nanos) {
+    return (total > 0 && requests >= total) || (!duration.isZero() && nanos >= duration.toNanos());
   }
 
   /// A fixed number of requests at full speed.
   public static LoadPlan of(int clients, long total) {
     return new LoadPlan(clients, total, Duration.ZERO, 0);
-  }
-
-  /// Requests at full speed for a duration.
-  public static LoadPlan during(int clients, Duration duration) {
-    return new LoadPlan(clients, 0, duration, 0);
   }
 }

@@ -69,14 +69,6 @@ public final class SecurityOptions {
     return options;
   }
 
-  /// A user with a password, and no TLS.
-  public static SecurityOptions ofUser(String user, String password) {
-    var options = new SecurityOptions();
-    options.user = user;
-    options.password = password;
-    return options;
-  }
-
   /// Null unless the endpoint or a flag asks for TLS.
   public @Nullable SslContext tls(ClientEndpoint endpoint) {
     boolean hasFiles = trusted != null || certificate != null || key != null;

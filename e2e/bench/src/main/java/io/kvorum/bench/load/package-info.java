@@ -1,4 +1,4 @@
-/// The load generator: connections, workloads, latency histograms and reports.
+/// The Java load generator. It needs no Go, so the training run and users' own load tests use it.
 @NullMarked
 package io.kvorum.bench.load;
 

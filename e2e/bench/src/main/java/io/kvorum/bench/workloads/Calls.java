@@ -11,7 +11,9 @@ import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.bench.load.Connections;
+import io.kvorum.bench.load.Receiver;
 import io.kvorum.node.client.ClientEndpoint;
+import io.kvorum.testkit.LinkProxy;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -56,15 +58,22 @@ final class Calls implements AutoCloseable {
   }
 
   void useSlowLink() {
-    var link = new SlowLink(member, workload.get(MBITS), workload.get(DELAY));
+    var link =
+        LinkProxy.to(
+            member.host(),
+            member.port(),
+            Duration.ofMillis(workload.get(DELAY)),
+            workload.get(MBITS) * 125_000L);
     closers.push(link::close);
-    connections = connect(link.endpoint());
+    connections = connect(new ClientEndpoint(member.host(), link.port()));
   }
 
   <Q, R> CompletableFuture<R> call(int turn, MethodDescriptor<Q, R> method, Q request) {
     var answer = new CompletableFuture<R>();
     ClientCalls.asyncUnaryCall(
-        connections.channel(turn).newCall(method, options), request, observer(answer::complete));
+        connections.channel(turn).newCall(method, options),
+        request,
+        new Receiver<>(answer::complete, this::fail));
     return answer;
   }
 
@@ -101,25 +110,9 @@ final class Calls implements AutoCloseable {
     return IntStream.range(0, workload.get(CONNECTIONS))
         .mapToObj(i ->
             ClientCalls.asyncBidiStreamingCall(
-                connections.channel(i).newCall(method, limited), observer(receiver)))
+                connections.channel(i).newCall(method, limited),
+                new Receiver<>(receiver, this::fail)))
         .toList();
-  }
-
-  private <R> StreamObserver<R> observer(Consumer<R> receiver) {
-    return new StreamObserver<>() {
-      @Override
-      public void onNext(R response) {
-        receiver.accept(response);
-      }
-
-      @Override
-      public void onError(Throwable error) {
-        fail(error);
-      }
-
-      @Override
-      public void onCompleted() {}
-    };
   }
 
   synchronized void answered(int count, long hash) {

@@ -4,11 +4,11 @@ import static io.kvorum.bench.workloads.Dimension.BATCH;
 
 import io.grpc.StatusRuntimeException;
 import io.kvorum.bench.cluster.BenchCluster;
-import io.kvorum.bench.cluster.MemoryGroup;
 import io.kvorum.bench.cluster.ServerProcess;
 import io.kvorum.bench.cluster.SystemUnderTest;
 import io.kvorum.bench.load.LoadPlan;
-import io.kvorum.bench.load.ProgressLine;
+import io.kvorum.bench.load.Progress;
+import io.kvorum.testkit.ControlGroup;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,24 +42,25 @@ final class WarmMember implements AutoCloseable {
 
   private final SystemUnderTest system;
   private final WorkloadComparison.Settings settings;
-  private final boolean kvorum;
-  private final Optional<MemoryGroup> group;
+
+  private final ControlGroup group = new ControlGroup();
   private @Nullable BenchCluster cluster;
 
   WarmMember(SystemUnderTest plain, WorkloadComparison.Settings settings, boolean raisedLimits) {
     this.settings = settings;
-    kvorum = plain.version().startsWith("Kvorum");
-    group = Optional.of(settings.memoryBytes()).filter(bytes -> bytes > 0).map(MemoryGroup::new);
-    var command = new ArrayList<>(group.map(MemoryGroup::commandPrefix).orElse(List.of()));
-    command.addAll(plain.command());
-    if (kvorum && group.isPresent()) {
-      command.add("--memory-request-bytes=" + settings.memoryBytes());
+
+    boolean isLimited = settings.memoryBytes() > 0;
+    SystemUnderTest variant =
+        isLimited ? plain.under(group.limitMemory(settings.memoryBytes())) : plain;
+    if (plain.isKvorum() && isLimited) {
+      variant = variant.with("--memory-request-bytes=" + settings.memoryBytes());
     }
-    if (raisedLimits) {
-      command.add("--max-txn-ops=" + 3 * BATCH.extreme);
-      command.add("--max-request-bytes=" + Workload.RAISED_REQUEST_BYTES);
-    }
-    system = new SystemUnderTest(plain.name(), command, false);
+    system =
+        raisedLimits
+            ? variant
+                .with("--max-txn-ops=" + 3 * BATCH.extreme)
+                .with("--max-request-bytes=" + Workload.RAISED_REQUEST_BYTES)
+            : variant;
   }
 
   /// Starts the member unless it runs.
@@ -69,14 +70,14 @@ final class WarmMember implements AutoCloseable {
     }
     var started = new BenchCluster(system, 1, settings.directory());
     cluster = started;
-    if (kvorum) {
+    if (system.isKvorum()) {
       warmUp(started);
     }
     return started;
   }
 
   private void warmUp(BenchCluster started) {
-    ProgressLine.say("warming up " + system.name());
+    Progress.say("warming up " + system.name());
     BiConsumer<Step, LongSupplier> unmeasured =
         (_, work) -> {
           long _ = work.getAsLong();
@@ -104,7 +105,8 @@ final class WarmMember implements AutoCloseable {
     Optional<String> unclean =
         death.or(() -> perform(running, workload, List.of(Step.CLEAN), meter));
     death = unclean.flatMap(_ -> process.exitWithin(Duration.ofSeconds(2)));
-    if (unclean.isPresent() || (!kvorum && running.residentMegabytes() > ETCD_LEFTOVER_MEGABYTES)) {
+    if (unclean.isPresent()
+        || (!system.isKvorum() && running.residentMegabytes() > ETCD_LEFTOVER_MEGABYTES)) {
       stop();
     }
     String exit = death.map(text -> "; " + text).orElse("");
@@ -169,6 +171,6 @@ final class WarmMember implements AutoCloseable {
   @Override
   public void close() {
     stop();
-    group.ifPresent(MemoryGroup::close);
+    group.close();
   }
 }

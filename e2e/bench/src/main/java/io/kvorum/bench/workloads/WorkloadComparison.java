@@ -1,7 +1,7 @@
 package io.kvorum.bench.workloads;
 
 import io.kvorum.bench.cluster.SystemUnderTest;
-import io.kvorum.bench.load.ProgressLine;
+import io.kvorum.bench.load.Progress;
 import java.io.IOException;
 import java.io.Writer;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ public final class WorkloadComparison {
   /// Workloads that need raised limits come last, on members of their own. So the others meet the
   /// default flags.
   public Ranking run(List<Workload> workloads) throws IOException {
-    systems.forEach(system -> ProgressLine.say(system.name() + " is " + system.version()));
+    systems.forEach(system -> Progress.say(system.name() + " is " + system.version()));
     for (boolean raised : List.of(false, true)) {
       var members = new ArrayList<WarmMember>();
       try {
@@ -62,7 +62,7 @@ public final class WorkloadComparison {
   }
 
   private void report(Ranking.Row row, int total) throws IOException {
-    ProgressLine.say(
+    Progress.say(
         "%d/%d  %s: %s"
             .formatted(ranking.add(row), total, row.workload().name(), ranking.describe(row)));
     json.append(ranking.json(row).toString()).append('\n').flush();

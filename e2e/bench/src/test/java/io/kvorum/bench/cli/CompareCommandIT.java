@@ -26,18 +26,14 @@ class CompareCommandIT {
 
   private static final List<String> SHORT =
       List.of(
-          "--settle=0",
-          "--duration=0.1",
-          "--trials=1",
-          "--memory-minutes=0.005",
-          "--key-space-size=100",
-          "--loaded-keys=50",
-          "--watchers=10",
-          "--clients=5",
-          "--returning-clients=5",
+          "--rounds=1",
+          "--warm-up=0",
+          "--work=0.001",
+          "--data=0.0004",
+          "--members=1",
           "--write-out=json");
 
-  private static final String ETCD = "--systems=etcd=" + Program.tools().resolve("etcd");
+  private static final String ETCD = "--systems=etcd";
 
   /// Kvorum takes part in every kind in a soak. The gate runs this before Kvorum is assembled.
   private static final String SYSTEMS = Effort.wanted() == Effort.GATE ? ETCD : ETCD + ",kvorum";
@@ -49,7 +45,7 @@ class CompareCommandIT {
   }
 
   private JsonNode compare(int exitCode, String... arguments) throws Exception {
-    Program.needs("etcd", "etcdctl");
+    Program.needs("etcd", "etcdctl", "goclient", "openssl");
     LibraryLogging.quiet();
     var all = new ArrayList<>(SHORT);
     all.addAll(List.of(arguments));
@@ -72,60 +68,42 @@ class CompareCommandIT {
     return new ObjectMapper().readTree(text.toString(StandardCharsets.UTF_8));
   }
 
-  private static List<String> names(JsonNode results) {
-    var names = new ArrayList<String>();
-    results.get("cases").forEach(each -> names.add(each.get("case").asText()));
-    return names;
+  private static double median(JsonNode results, String name, String metric) {
+    return results.required("cases").required(name).required(metric).at("/0/median").asDouble();
   }
 
   @Test
-  void requestsStartsAndMemory() throws Exception {
-    JsonNode results =
-        compare(SYSTEMS, "--members=1", "--cases=put,range,txn,mixed,lease,watch,start,memory");
+  void requestsOfEveryKind() throws Exception {
+    JsonNode results = compare(SYSTEMS, "--cases=cost,calls,watch,secure/put-c100,list,far");
 
-    assertThat(names(results))
-        .containsExactly(
-            "fresh start to first put",
-            "puts in second 1 after a start",
-            "puts in second 2 after a start",
-            "puts in second 3 after a start",
-            "put c5",
-            "range-l after puts c5",
-            "range-l c5",
-            "range-s after puts c5",
-            "range-s c5",
-            "txn compare+put c100",
-            "mixed 80% reads c100",
-            "lease keep-alive c100",
-            "watch, one key",
-            "watch, one key, 100 puts/s",
-            "memory after 0 s of puts",
-            "memory 0 s later");
+    assertThat(results.get("cases")).hasSize(15);
+    assertThat(median(results, "TLS and users: put c100, 1 member", "server cpu µs")).isPositive();
+    assertThat(median(results, "puts of 1 MB at a round trip of 100 ms, 1 member", "p50 ms"))
+        .isGreaterThanOrEqualTo(100);
+    assertThat(results.at("/versions/0").asText()).startsWith("etcd 3.");
   }
 
   @Test
-  void restartsOverTls() throws Exception {
-    JsonNode results = compare(SYSTEMS, "--cases=loaded,return", "--tls");
+  void restartsAndLargeStores() throws Exception {
+    JsonNode results = compare(SYSTEMS, "--cases=start,return,large");
 
-    assertThat(names(results))
-        .containsExactly(
-            "50 keys: load",
-            "50 keys: all of them in pages of 10,000",
-            "50 keys: etcdctl snapshot save",
-            "50 keys: restart to first linearizable read",
-            "50 keys: the same after kill -9",
-            "50 keys: restore to first linearizable read",
-            "all clients served after kill -9");
-    assertThat(results.at("/cases/6/figures/seconds/etcd/median").asDouble()).isPositive();
-    assertThat(results.at("/systems/0/version").asText()).startsWith("etcd 3.");
+    assertThat(results.get("cases")).hasSize(13);
+    assertThat(median(results, "large: hash, 1 member", "disk MB")).isGreaterThan(4);
   }
 
   @Test
-  void lifeOfALargeStore() throws Exception {
-    JsonNode results = compare(SYSTEMS, "--cases=large", "--large-objects=1000", "--compactions=1");
+  void threeMembersLoseOneAndAll() throws Exception {
+    assertThat(compare(SYSTEMS, "--cases=failover,power-cut,small").get("cases")).hasSize(7);
+  }
 
-    assertThat(names(results)).hasSize(8).endsWith("large: new member caught up");
-    assertThat(results.at("/cases/0/figures/disk MB/etcd/median").asDouble()).isGreaterThan(4);
+  @Test
+  @Tag("nightly")
+  void theSlowerCases() throws Exception {
+    Program.needs("strace");
+    JsonNode results = compare(SYSTEMS, "--cases=second-user,neighbours,loaded,join,roll,healthy");
+
+    assertThat(median(results, "put of 100 kB beside a second user, 1 member", "p50 ms"))
+        .isGreaterThanOrEqualTo(20);
   }
 
   @Test
@@ -135,24 +113,10 @@ class CompareCommandIT {
     Files.writeString(
         broken, "#!/bin/sh\nprintf 'etcd Version: 3\\nKvorum Version: 1\\n'; exit 1\n");
     assertThat(broken.toFile().setExecutable(true)).isTrue();
-    JsonNode results =
-        compare(1, "--systems=broken=" + broken + ",etcd", "--members=1", "--cases=put");
-    assertThat(results.at("/systems/0/version").asText()).isEqualTo("Kvorum 1");
+    JsonNode results = compare(1, "--systems=broken=" + broken + ",etcd", "--cases=cost/put-c1");
+    assertThat(results.at("/versions/0").asText()).isEqualTo("Kvorum 1");
     assertThat(results.at("/failures/0").asText())
-        .startsWith("broken, members: 1: requests: a member exited with code 1");
-    assertThat(results.at("/cases/0/figures").get("req/s").get("etcd").get("rounds")).hasSize(1);
-  }
-
-  @Test
-  void threeMembersLoseOneAndGainOne() throws Exception {
-    JsonNode results = compare(SYSTEMS, "--cases=join,failover,roll,idle");
-
-    assertThat(names(results))
-        .containsExactly(
-            "50 keys: load",
-            "fourth member caught up",
-            "failover after kill -9 of the leader",
-            "rolling restart",
-            "idle");
+        .startsWith("broken: set-up: a member exited with code 1");
+    assertThat(results.at("/cases/put c1, 1 member/p99 ms/1/rounds")).hasSize(1);
   }
 }

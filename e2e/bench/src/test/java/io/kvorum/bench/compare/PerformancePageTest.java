@@ -1,16 +1,17 @@
 package io.kvorum.bench.compare;
 
-import static io.kvorum.bench.compare.BenchMetric.CPU;
-import static io.kvorum.bench.compare.BenchMetric.MILLICORES;
-import static io.kvorum.bench.compare.BenchMetric.P99;
-import static io.kvorum.bench.compare.BenchMetric.RATE;
-import static io.kvorum.bench.compare.BenchMetric.RESIDENT;
-import static io.kvorum.bench.compare.BenchMetric.SECONDS;
-import static io.kvorum.bench.compare.BenchMetric.WRITTEN;
+import static io.kvorum.bench.results.BenchMetric.CPU;
+import static io.kvorum.bench.results.BenchMetric.MILLICORES;
+import static io.kvorum.bench.results.BenchMetric.P99;
+import static io.kvorum.bench.results.BenchMetric.RATE;
+import static io.kvorum.bench.results.BenchMetric.RESIDENT;
+import static io.kvorum.bench.results.BenchMetric.SECONDS;
+import static io.kvorum.bench.results.BenchMetric.WRITTEN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.kvorum.bench.results.BenchMetric;
 import io.kvorum.testkit.Golden;
 import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
@@ -31,7 +32,7 @@ class PerformancePageTest {
   private static final String REQUESTS = "(.* c\\d+|watch, one key)";
   private static final String READS = "(range.*), 3 members";
   private static final String WRITES = "(put c.*|txn.*), 3 members";
-  private static final String RESTART = "1 M keys: (restart).*";
+  private static final String RESTART = "1,000,000 keys: (restart).*";
 
   @Test
   void plots_showTheResults() {
@@ -39,11 +40,11 @@ class PerformancePageTest {
     plot("rate-1", "compare", REQUESTS + ", 1 member", RATE);
     plot("latency", "compare", "(.* c\\d+|watch.*), 3 members", P99);
     plot("cpu", "compare", "(put c.*|.* c100|watch.*), 3 members", CPU);
-    plot("memory", "compare", "(put c.*|1 M keys: load.*)", RESIDENT);
+    plot("memory", "compare", "(put c.*|1,000,000 keys: load.*)", RESIDENT);
     plot("start", "compare", "(fresh start.*)", SECONDS);
     plot("first-puts", "compare", "(puts in second.*)", RATE);
     plot("recovery", "compare", "((failover|fourth|rolling|all clients).*), \\d members?", SECONDS);
-    plot("million", "compare", "1 M keys: (.*), 1 member", SECONDS);
+    plot("million", "compare", "1,000,000 keys: (.*), 1 member", SECONDS);
     plot("large-time", "large", "large: (.*), 1 member", SECONDS);
     plot("large-writes", "large", "large: ((load|rounds).*), 1 member", WRITTEN);
   }
@@ -55,10 +56,11 @@ class PerformancePageTest {
     summary("Puts a second, one client", "compare", "(put c1), 3 members", RATE);
     summary("Failover, seconds", "compare", "(failover).*", SECONDS);
     summary("First start, seconds", "compare", "(fresh start).*, 3 members", SECONDS);
-    summary("Idle CPU, millicores", "idle", "(idle).*", MILLICORES);
-    summary("Idle memory, MB", "idle", "(idle).*", RESIDENT);
+    summary("Idle CPU of a member, millicores", "idle", "an (idle).*", MILLICORES);
+    summary("Idle memory of a member, MB", "idle", "an (idle).*", RESIDENT);
     summary("Restart with a million keys, seconds", "compare", RESTART, SECONDS);
-    summary("Restore of a million keys, seconds", "compare", "1 M keys: (restore).*", SECONDS);
+    summary(
+        "Restore of a million keys, seconds", "compare", "1,000,000 keys: (restore).*", SECONDS);
     summary("Memory after loading 10 GB, MB", "large", "large: (load).*", RESIDENT);
   }
 
@@ -109,17 +111,15 @@ class PerformancePageTest {
   /// The cases of a run that match the expression. Its first group becomes their label.
   private static List<RatioPlot.Row> rows(String run, String cases, BenchMetric metric) {
     var rows = new ArrayList<RatioPlot.Row>();
-    for (JsonNode result : read(run).required("cases")) {
-      var what =
-          new BenchCase(result.required("members").asInt(), result.required("case").asText());
-      var name = Pattern.compile(cases).matcher(what.toString());
-      JsonNode values = result.required("figures").get(metric.text());
+    for (var result : read(run).required("cases").properties()) {
+      var name = Pattern.compile(cases).matcher(result.getKey());
+      JsonNode values = result.getValue().get(metric.text());
       if (name.matches() && values != null) {
         rows.add(
             new RatioPlot.Row(
                 name.group(1),
-                values.requiredAt("/etcd/median").asDouble(),
-                values.requiredAt("/kvorum/median").asDouble()));
+                values.requiredAt("/0/median").asDouble(),
+                values.requiredAt("/1/median").asDouble()));
       }
     }
     assertThat(rows).as("%s in %s.json", cases, run).isNotEmpty();

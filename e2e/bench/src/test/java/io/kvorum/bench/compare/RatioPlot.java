@@ -1,5 +1,6 @@
 package io.kvorum.bench.compare;
 
+import io.kvorum.bench.results.BenchMetric;
 import java.util.List;
 import java.util.Locale;
 

@@ -3,7 +3,6 @@ package io.kvorum.bench.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.bench.faults.FaultTable.Result;
-import io.kvorum.bench.faults.GoClient.Experience;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

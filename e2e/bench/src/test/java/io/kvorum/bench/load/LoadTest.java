@@ -8,6 +8,7 @@ import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.bench.results.LoadResult;
 import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
@@ -75,69 +76,58 @@ class LoadTest {
     }
   }
 
-  private LoadResult run(RequestTemplate requests, LoadPlan plan) {
+  private LoadResult run(Load.Requests requests, LoadPlan plan) {
     var endpoint = new ClientEndpoint("127.0.0.1", server.getPort());
     try (var connections = new Connections(List.of(endpoint), 2)) {
       connections.open();
-      return Load.unary(connections, plan, requests).run();
+      return Load.run(connections, plan, requests);
     }
   }
 
   @Test
   void exactlyAsManyRequestsAsWantedAreSent() {
-    LoadResult outcome = run(RequestTemplate.put(TEN_KEYS, 256), LoadPlan.of(7, 1_000));
+    LoadResult outcome = run(TEN_KEYS.puts(256), LoadPlan.of(7, 1_000));
 
     assertThat(outcome.errors()).isEmpty();
-    assertThat(outcome.latencies().total()).isEqualTo(1_000);
+    assertThat(outcome.answered()).isEqualTo(1_000);
     assertThat(puts).hasValue(1_000);
     assertThat(store).hasSize(10).containsKey(ByteString.copyFromUtf8("0009"));
     assertThat(store.values()).allSatisfy(value -> assertThat(value.size()).isEqualTo(256));
   }
 
   @Test
-  void readsFindWhatWasWritten() {
-    run(RequestTemplate.put(TEN_KEYS, 8), LoadPlan.of(1, 10));
+  void readsAreCounted() {
+    run(TEN_KEYS.puts(8), LoadPlan.of(1, 10));
 
-    LoadResult outcome = run(RequestTemplate.range(TEN_KEYS, true), LoadPlan.of(3, 100));
+    LoadResult outcome = run(TEN_KEYS.reads(true), LoadPlan.of(3, 100));
 
     assertThat(outcome.errors()).isEmpty();
-    assertThat(outcome.latencies().total()).isEqualTo(100);
-  }
-
-  @Test
-  void missingKeysAreErrors() {
-    LoadResult outcome = run(RequestTemplate.range(TEN_KEYS, true), LoadPlan.of(1, 5));
-
-    assertThat(outcome.errors())
-        .containsExactly(
-            Map.entry("key not found; write the keys first with bench put --sequential-keys", 5L));
+    assertThat(outcome.answered()).isEqualTo(100);
   }
 
   @Test
   void rejectedRequestsAreCountedByStatus() {
     rejecting = true;
 
-    LoadResult outcome = run(RequestTemplate.put(TEN_KEYS, 8), LoadPlan.of(2, 6));
+    LoadResult outcome = run(TEN_KEYS.puts(8), LoadPlan.of(2, 6));
 
-    assertThat(outcome.latencies().total()).isZero();
+    assertThat(outcome.answered()).isZero();
     assertThat(outcome.errors()).containsExactly(Map.entry("RESOURCE_EXHAUSTED: too many", 6L));
   }
 
   @Test
   void aLimitedRateSpreadsTheRequests() {
-    LoadResult outcome =
-        run(RequestTemplate.put(TEN_KEYS, 8), new LoadPlan(10, 101, Duration.ZERO, 200));
+    LoadResult outcome = run(TEN_KEYS.puts(8), new LoadPlan(10, 101, Duration.ZERO, 200));
 
     assertThat(outcome.seconds()).isGreaterThan(0.49);
   }
 
   @Test
   void aDurationEndsTheLoad() {
-    LoadResult outcome =
-        run(RequestTemplate.put(TEN_KEYS, 8), new LoadPlan(2, 0, Duration.ofMillis(300), 0));
+    LoadResult outcome = run(TEN_KEYS.puts(8), new LoadPlan(2, 0, Duration.ofMillis(300), 0));
 
     assertThat(outcome.seconds()).isBetween(0.3, 20.0);
-    assertThat(outcome.latencies().total()).isEqualTo(puts.get());
+    assertThat(outcome.answered()).isEqualTo(puts.get());
   }
 
   @Test

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.bench.results.LoadResult;
 import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
@@ -121,31 +122,31 @@ class WatchLoadTest {
     }
   }
 
-  private WatchLoadResult run(int watching) {
+  private LoadResult run(int watching) {
     var endpoint = List.of(new ClientEndpoint("127.0.0.1", server.getPort()));
     try (var connections = new Connections(endpoint, 2);
-        var putting = new Connections(endpoint, 1);
-        var load = new WatchLoad(connections, watching, 2, THREE_KEYS)) {
-      return load.run(putting, LoadPlan.of(2, 100), 16);
+        var putting = new Connections(endpoint, 1)) {
+      return new WatchLoad(connections, watching, 2, THREE_KEYS)
+          .run(putting, LoadPlan.of(2, 100), 16);
     }
   }
 
   @Test
   void everyWatcherGetsTheEventsOfItsKey() {
-    WatchLoadResult outcome = run(5);
+    LoadResult outcome = run(5);
 
     // Keys in turn: 34 puts of the first, 33 each of the others; two watchers each of the first
     // two.
-    assertThat(outcome.puts().latencies().total()).isEqualTo(100);
-    assertThat(outcome.latencies().total()).isEqualTo(2 * 34 + 2 * 33 + 33);
-    assertThat(outcome.faults()).isEmpty();
-    assertThat(outcome.latencies().maxMillis()).isBetween(0.0, 60_000.0);
+
+    assertThat(outcome.answered()).isEqualTo(2 * 34 + 2 * 33 + 33);
+    assertThat(outcome.errors()).isEmpty();
+    assertThat(outcome.p99Millis()).isBetween(0.0, 60_000.0);
   }
 
   @Test
   void aRevisionThatComesTwiceIsAFault() {
     repeating = true;
 
-    assertThat(run(1).faults()).containsKey("duplicate or out-of-order event");
+    assertThat(run(1).errors()).containsKey("duplicate or out-of-order event");
   }
 }

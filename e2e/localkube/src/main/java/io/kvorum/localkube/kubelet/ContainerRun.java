@@ -3,6 +3,7 @@ package io.kvorum.localkube.kubelet;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
+import io.kvorum.testkit.ControlGroup;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -124,7 +125,7 @@ final class ContainerRun {
     probing.countDown();
     ready = false;
     started = false;
-    boolean hasOomKill = ControlGroups.hasOomKill(around.processName());
+    boolean hasOomKill = new ControlGroup(around.processName()).hasOomKill();
     if (hasOomKill) {
       around.warn().accept("OOMKilling", "container " + name() + " has exceeded its memory limit");
     }

@@ -1,5 +1,6 @@
 package io.kvorum.localkube.kubelet;
 
+import io.kvorum.testkit.ControlGroup;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -12,6 +13,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -111,12 +113,10 @@ public final class Processes implements AutoCloseable {
   private List<String> wrapped(Start start) throws IOException {
     var command = new ArrayList<String>();
     if (start.cpuMillicores() > 0) {
-      ControlGroups.limitCpu(start.name(), start.cpuMillicores())
-          .ifPresent(group -> command.addAll(shellStep("echo $$ >\"$0\"", group)));
+      command.addAll(maybeLimit(start, group -> group.limitCpu(start.cpuMillicores())));
     }
     if (start.memoryBytes() > 0) {
-      ControlGroups.limitMemory(start.name(), start.memoryBytes())
-          .ifPresent(group -> command.addAll(shellStep("echo $$ >\"$0\"", group)));
+      command.addAll(maybeLimit(start, group -> group.limitMemory(start.memoryBytes())));
     }
     if ((start.hosts() != null || !start.readOnly().isEmpty()) && mayMount()) {
       command.addAll(List.of("unshare", unsharing));
@@ -131,6 +131,15 @@ public final class Processes implements AutoCloseable {
     command.addAll(List.of("setpriv", "--pdeathsig", "KILL", "setsid"));
     command.addAll(start.line().arguments());
     return command;
+  }
+
+  private static List<String> maybeLimit(Start start, Function<ControlGroup, List<String>> limit) {
+    try {
+      return limit.apply(new ControlGroup(start.name()));
+    } catch (UncheckedIOException e) {
+      LOG.warn("a limit of {} is not enforced: {}", start.name(), e.getMessage());
+      return List.of();
+    }
   }
 
   /// Runs a script with the path as `$0`, and then the rest of the command line.
@@ -161,7 +170,7 @@ public final class Processes implements AutoCloseable {
           .start()
           .onExit()
           .join();
-      ControlGroups.remove(name);
+      new ControlGroup(name).close();
       Files.deleteIfExists(pids.resolve(name));
     } catch (IOException e) {
       throw new UncheckedIOException("cannot clean up after the process " + name, e);
@@ -176,7 +185,7 @@ public final class Processes implements AutoCloseable {
         if (parts.length == 2 && startTime(Long.parseLong(parts[0])).equals(parts[1])) {
           ProcessHandle.of(Long.parseLong(parts[0])).ifPresent(Processes::kill);
         }
-        ControlGroups.remove(file.getFileName().toString());
+        new ControlGroup(file.getFileName().toString()).close();
         Files.deleteIfExists(file);
       }
     } catch (IOException e) {

@@ -6,6 +6,7 @@ import io.kvorum.suite.history.StoreClient;
 import io.kvorum.suite.members.MemberProcess;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Http;
+import io.kvorum.testkit.LinkProxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.SplittableRandom;

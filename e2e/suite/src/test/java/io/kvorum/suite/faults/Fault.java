@@ -8,6 +8,8 @@ import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.MoveLeaderRequest;
 import io.kvorum.suite.history.StoreClient;
 import io.kvorum.suite.members.MemberProcess;
+import io.kvorum.testkit.LinkCondition;
+import io.kvorum.testkit.LinkProxy;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.time.Duration;

@@ -7,6 +7,7 @@ import io.kvorum.suite.history.Workload;
 import io.kvorum.suite.members.MemberProcess;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Effort;
+import io.kvorum.testkit.LinkCondition;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

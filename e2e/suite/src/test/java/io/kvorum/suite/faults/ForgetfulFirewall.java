@@ -2,6 +2,7 @@ package io.kvorum.suite.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.testkit.LinkProxy;
 import io.kvorum.testkit.Pacing;
 import io.kvorum.testkit.Program;
 import java.net.Socket;

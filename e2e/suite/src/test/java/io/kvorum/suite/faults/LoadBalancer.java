@@ -2,6 +2,8 @@ package io.kvorum.suite.faults;
 
 import io.kvorum.suite.members.MemberProcess;
 import io.kvorum.testkit.Http;
+import io.kvorum.testkit.LinkCondition;
+import io.kvorum.testkit.LinkProxy;
 import io.kvorum.testkit.Loopback;
 import io.kvorum.testkit.Pacing;
 import java.io.IOException;

@@ -1,6 +1,8 @@
 package io.kvorum.suite.faults;
 
 import io.kvorum.suite.members.MemberProcess;
+import io.kvorum.testkit.LinkCondition;
+import io.kvorum.testkit.LinkProxy;
 import io.kvorum.testkit.Loopback;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -32,6 +32,7 @@ import io.kvorum.suite.members.MemberCluster;
 import io.kvorum.suite.members.MemberProcess;
 import io.kvorum.suite.members.Product;
 import io.kvorum.testkit.Await;
+import io.kvorum.testkit.ControlGroup;
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Program;
 import io.kvorum.testkit.hostile.RawHttp2Connection;
@@ -82,20 +83,20 @@ final class MemoryLimitIT {
   @ParameterizedTest
   @MethodSource("limits")
   void member_staysWithinItsLimit_andServes(int megabytes) throws Exception {
-    try (var group = new MemoryGroup(megabytes);
+    try (var group = new ControlGroup();
         var member = MemberProcess.named("infra0", directory, "localhost");
         var polite = new StoreClient(member.endpoint(), BOUND)) {
       List<String> flags = member.flags("--", true, "infra0=" + member.peerUrl(), "new");
       member.start(
           group
-              .limit(member.launch().words())
+              .maybeLimitMemory(megabytes, member.launch().words())
               .with(flags.toArray(String[]::new))
               .with("--quota-backend-bytes=" + (8L << 30)));
       member.awaitHealthy();
       polite.put(MemoryAttack.READ, "v".repeat(MemoryAttack.BYTES));
 
       writeLargeValues(member, megabytes);
-      assertWithin(member, megabytes, group + ", values of 1 MB");
+      assertWithin(member, megabytes, megabytes + " MB, values of 1 MB");
 
       for (MemoryAttack hoard : MemoryAttack.values()) {
         var hoarders = new ArrayList<RawHttp2Connection>();
@@ -109,7 +110,7 @@ final class MemoryLimitIT {
                 BOUND,
                 () -> polite.put(MemoryAttack.WATCHED, "v".repeat(200_000)) > 0);
         assertThat(polite.get(MemoryAttack.READ, false).getCount()).isOne();
-        assertWithin(member, megabytes, group + ", " + hoard);
+        assertWithin(member, megabytes, megabytes + " MB, " + hoard);
         for (RawHttp2Connection hoarder : hoarders) {
           hoarder.close();
         }
@@ -159,7 +160,7 @@ final class MemoryLimitIT {
     assertThat(member.program().errors())
         .as(when)
         .doesNotContain("MemoryError", "\"level\":\"error\"", "Exception");
-    long taken = MemoryGroup.takenMegabytes(member.program());
+    long taken = member.program().anonymousMegabytes();
     System.out.printf("%s: %d MB%n", when, taken);
     assertThat(taken).as(when).isLessThan(megabytes);
   }

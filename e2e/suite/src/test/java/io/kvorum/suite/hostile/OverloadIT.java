@@ -27,6 +27,7 @@ import io.kvorum.suite.history.StoreClient;
 import io.kvorum.suite.members.MemberProcess;
 import io.kvorum.suite.members.ProxyProcess;
 import io.kvorum.testkit.Await;
+import io.kvorum.testkit.ControlGroup;
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Http;
 import io.kvorum.testkit.Pacing;
@@ -78,17 +79,17 @@ final class OverloadIT {
 
   /// A member, and a polite client of it.
   private final class Pod implements AutoCloseable {
-    final MemoryGroup group;
+    final ControlGroup group;
     final MemberProcess member = MemberProcess.named("infra0", directory, "localhost");
     final ManagedChannel channel = connect();
     final Deque<Crowd> crowds = new ArrayDeque<>();
 
     Pod(int megabytes) {
-      group = new MemoryGroup(megabytes);
+      group = new ControlGroup();
       List<String> flags = member.flags("--", true, "infra0=" + member.peerUrl(), "new");
       member.start(
           group
-              .limit(member.launch().words())
+              .maybeLimitMemory(megabytes, member.launch().words())
               .with(flags.toArray(String[]::new))
               .with(
                   "--enable-v2",
@@ -445,7 +446,7 @@ final class OverloadIT {
         pod.crowds.add(Crowd.any(pod.member.address(), random, polite.oldestRevision));
         crowds++;
         Pacing.pause(CROWD_PAUSE);
-        mostMegabytes = Math.max(mostMegabytes, MemoryGroup.takenMegabytes(pod.member.program()));
+        mostMegabytes = Math.max(mostMegabytes, pod.member.program().anonymousMegabytes());
       }
       String last = "seed %d, beside %s".formatted(seed, pod.crowds);
       polite.endNanos = System.nanoTime();
@@ -454,8 +455,8 @@ final class OverloadIT {
       }
       pod.requireRecovery();
       System.out.printf(
-          "%s, seed %d: %d crowds, %d connections closed, at most %d MB; polite calls:%s%n",
-          pod.group,
+          "%d MB, seed %d: %d crowds, %d connections closed, at most %d MB; polite calls:%s%n",
+          megabytes,
           seed,
           crowds,
           pod.metric("kvorum_protections_total{reason=\"slow_client")

@@ -1,49 +1,70 @@
-package io.kvorum.suite.faults;
+package io.kvorum.testkit;
 
-import io.kvorum.testkit.Pacing;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
-/// The state of the link from one member to another. Bytes pass normally, are delayed or throttled,
-/// or are held until the link recovers, as TCP does during packet loss.
-final class LinkCondition {
+/// The state of the link in one direction. Bytes pass normally, are delayed or throttled, or are
+/// held until the link recovers, as TCP does during packet loss.
+public final class LinkCondition {
 
   private static final int PACKET_BYTES = 1_448;
 
   /// Linux sends a lost packet again this long after its acknowledgment was due.
   private static final Duration RETRANSMISSION = Duration.ofMillis(200);
 
+  /// How far a sender may be ahead of the link. It covers the time that a thread oversleeps.
+  private static final long BUFFER_NANOS = 5_000_000;
+
+  /// The bytes a second that all connections share; 0 for no limit.
+  private final long capacity;
+
+  private final AtomicLong freeAtNanos = new AtomicLong(System.nanoTime());
+
   private boolean held;
   private int maxBytes = Integer.MAX_VALUE;
   private volatile long delayMillis;
 
-  /// 0 for as many as come.
+  /// Of each connection; 0 for as many as come.
   private volatile long bytesPerSecond;
 
   private long passed;
-  private Duration roundTrip = Duration.ZERO;
-  private int packetsPerLoss;
+  private Duration roundTrip;
+  private int packetsPerLoss = Integer.MAX_VALUE;
   private int packetsSinceLoss;
 
-  synchronized void hold() {
+  public LinkCondition() {
+    this(Duration.ZERO, 0);
+  }
+
+  LinkCondition(Duration roundTrip, long capacity) {
+    this.roundTrip = roundTrip;
+    this.capacity = capacity;
+  }
+
+  boolean hasCapacity() {
+    return capacity > 0;
+  }
+
+  public synchronized void hold() {
     held = true;
   }
 
   /// A larger packet never arrives, and holds up its connection.
-  synchronized void losePacketsOver(int bytes) {
+  public synchronized void losePacketsOver(int bytes) {
     maxBytes = bytes;
   }
 
-  void delay(long millis) {
+  public void delay(long millis) {
     delayMillis = millis;
   }
 
-  void limit(long bytes) {
+  public void limit(long bytes) {
     bytesPerSecond = bytes;
   }
 
   /// Unlike a delay, distance does not keep the next bytes from leaving.
-  synchronized void lengthen(Duration roundTrip, int packetsPerLoss) {
+  public synchronized void lengthen(Duration roundTrip, int packetsPerLoss) {
     this.roundTrip = roundTrip;
     this.packetsPerLoss = packetsPerLoss;
   }
@@ -60,12 +81,12 @@ final class LinkCondition {
   }
 
   /// How many bytes have come to the other end.
-  synchronized long passed() {
+  public synchronized long passed() {
     return passed;
   }
 
   /// All that was done to the way is undone.
-  synchronized void open() {
+  public synchronized void open() {
     held = false;
     maxBytes = Integer.MAX_VALUE;
     roundTrip = Duration.ZERO;
@@ -80,6 +101,11 @@ final class LinkCondition {
     long rate = bytesPerSecond;
     if (rate > 0) {
       nanos += TimeUnit.SECONDS.toNanos(bytes) / rate;
+    }
+    if (hasCapacity()) {
+      long now = System.nanoTime();
+      long sending = TimeUnit.SECONDS.toNanos(bytes) / capacity;
+      nanos += freeAtNanos.updateAndGet(free -> Math.max(free, now) + sending) - now - BUFFER_NANOS;
     }
     if (nanos > 0) {
       Pacing.pause(Duration.ofNanos(nanos));

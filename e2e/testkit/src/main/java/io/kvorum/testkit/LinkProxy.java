@@ -1,6 +1,5 @@
-package io.kvorum.suite.faults;
+package io.kvorum.testkit;
 
-import io.kvorum.testkit.Pacing;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -13,11 +12,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
-/// A proxy, on its own address, for the connections from one member to another.
-final class LinkProxy implements AutoCloseable {
+/// A TCP relay whose two directions can be slow, far or broken.
+public final class LinkProxy implements AutoCloseable {
 
   /// One connection: its socket to the caller, and its socket to the target.
-  record Flow(Socket near, Socket far) {}
+  public record Flow(Socket near, Socket far) {}
 
   private static final int CHUNK_BYTES = 16 << 10;
   private static final int CONNECT_MILLIS = 2_000;
@@ -32,7 +31,7 @@ final class LinkProxy implements AutoCloseable {
   private volatile boolean rejecting;
   private volatile boolean swallowing;
 
-  LinkProxy(
+  public LinkProxy(
       InetSocketAddress address,
       Supplier<InetSocketAddress> target,
       LinkCondition there,
@@ -46,33 +45,52 @@ final class LinkProxy implements AutoCloseable {
     Thread.ofVirtual().start(this::accept);
   }
 
+  /// A relay on a free port of the target's host. It loses nothing.
+  ///
+  /// @param bytesPerSecond of each direction, for all connections together; 0 for no limit
+  public static LinkProxy to(String host, int port, Duration roundTrip, long bytesPerSecond) {
+    try {
+      return new LinkProxy(
+          new InetSocketAddress(host, 0),
+          () -> new InetSocketAddress(host, port),
+          new LinkCondition(roundTrip, bytesPerSecond),
+          new LinkCondition(roundTrip, bytesPerSecond));
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot listen on " + host, e);
+    }
+  }
+
+  public int port() {
+    return listener.getLocalPort();
+  }
+
   /// Breaks all connections, and those to come at once.
-  void reject() {
+  public void reject() {
     rejecting = true;
     reset();
   }
 
   /// Breaks all connections; new connections get no data.
-  void swallow() {
+  public void swallow() {
     swallowing = true;
     reset();
   }
 
   /// Breaks all connections; new ones are let through unless they are rejected.
-  void reset() {
+  public void reset() {
     open.forEach(LinkProxy::abort);
   }
 
-  void admit() {
+  public void admit() {
     rejecting = false;
   }
 
-  Set<Flow> flows() {
+  public Set<Flow> flows() {
     return Set.copyOf(flows);
   }
 
   /// From now on the flow's bytes vanish, and neither end is told.
-  void forget(Flow flow) {
+  public void forget(Flow flow) {
     forgotten.add(flow.near());
     forgotten.add(flow.far());
   }
@@ -125,6 +143,10 @@ final class LinkProxy implements AutoCloseable {
     var chunk = new byte[CHUNK_BYTES];
     try (from;
         to) {
+      if (way.hasCapacity()) {
+        // The megabytes that loopback buffers would hide the link's speed from the sender.
+        from.setReceiveBufferSize(16 * CHUNK_BYTES);
+      }
       CompletableFuture<?> underWay = CompletableFuture.completedFuture(true);
       for (int n = from.getInputStream().read(chunk);
           n >= 0;

@@ -1,0 +1,59 @@
+package io.kvorum.bench.compare;
+
+import io.kvorum.bench.cluster.BenchCluster;
+/// A load from etcd's Go client that is connected, and waits for its beginning.
+import io.kvorum.bench.cluster.GoProgram;
+import io.kvorum.bench.results.LoadResult;
+import io.kvorum.node.client.ClientEndpoint;
+import io.kvorum.testkit.Pacing;
+import io.kvorum.testkit.Program;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+final class GoLoad implements AutoCloseable {
+  private final GoProgram client;
+
+  /// The load's own flags override those of the cluster.
+  GoLoad(String load, List<String> clusterFlags) {
+    var words = new ArrayList<>(List.of(load.split(" ", -1)));
+    words.addAll(1, clusterFlags);
+    client = new GoProgram(Program.command(words).under("goclient", "load"));
+  }
+
+  GoLoad begin() {
+    client.writeLine("");
+    return this;
+  }
+
+  /// Runs a load that has a total.
+  LoadResult run() {
+    return begin().result();
+  }
+
+  LoadResult runFor(Duration length) {
+    begin();
+    Pacing.pause(length);
+    return end();
+  }
+
+  /// Sends further calls only to these members.
+  void route(List<ClientEndpoint> members) {
+    client.writeLine(BenchCluster.addresses(members));
+    String _ = client.readLine();
+  }
+
+  LoadResult end() {
+    client.program().endInput();
+    return result();
+  }
+
+  LoadResult result() {
+    return client.result(LoadResult.class);
+  }
+
+  @Override
+  public void close() {
+    client.close();
+  }
+}
