@@ -285,8 +285,18 @@ final class Leader implements Role {
     Optional<Peer> known = peer(from);
     if (known.isPresent()) {
       known.get().markActive();
-      reads.add(from, request.contextId());
+      if (isQuorumWith(from) && hasCommittedInTerm()) {
+        // Both were in this term after the read began, so no later leader was elected before it.
+        raft.outbox.send(
+            from, new Message.ReadIndexReply(raft.term(), request.contextId(), log.committed()));
+      } else {
+        reads.add(from, request.contextId());
+      }
     }
+  }
+
+  private boolean isQuorumWith(MemberId other) {
+    return quorumValue(1, peer -> peer.id.equals(other) ? 1 : 0) == 1;
   }
 
   ReadIndexOutcome readIndex(long contextId) {

@@ -6,6 +6,7 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.replica.Answer;
+import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.transport.port.LoopRounds;
 import io.netty.channel.EventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -72,10 +73,9 @@ final class ResponseBatchTest {
   @Test
   void responsesThatPileUp_areLeftOut_untilTheLoopCatchesUp() {
     var kv = new KeyValue(Bytes.EMPTY, 1, 1, 1, 0, Bytes.utf8("v".repeat(1 << 20)));
-    int tenthOfHeap = (int) ((Runtime.getRuntime().maxMemory() / 10) >> 20);
+    int mebibytes = (int) ((HeapBudget.OF_PROCESS.applyBytes() * 2 / 3) >> 20);
     var large =
-        new Answer.Applied(
-            new Outcome.Deleted(7, tenthOfHeap, Collections.nCopies(tenthOfHeap, kv)));
+        new Answer.Applied(new Outcome.Deleted(7, mebibytes, Collections.nCopies(mebibytes, kv)));
     var leftOut = new ArrayList<Boolean>();
     var batch = new ResponseBatch((_, _) -> {});
 

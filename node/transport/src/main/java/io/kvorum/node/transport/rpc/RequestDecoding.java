@@ -131,8 +131,10 @@ public final class RequestDecoding {
       }
       int length = bytes.available();
       bytes.mark(length);
-      var input =
-          CodedInputStream.newInstance(bytes, Math.clamp(length, Long.BYTES, Permit.SMALL_BYTES));
+      CodedInputStream input =
+          length <= Permit.SMALL_BYTES
+              ? CodedInputStream.newInstance(bytes.readNBytes(length))
+              : CodedInputStream.newInstance(bytes);
       Message known =
           DiscardUnknownFieldsParser.wrap(prototype.getParserForType()).parseFrom(input);
       input.checkLastTagWas(0);

@@ -2,6 +2,7 @@ package io.kvorum.node.transport.limits;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Context;
 import io.kvorum.testkit.Seeds;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelPromise;
@@ -139,20 +140,42 @@ final class ClientMemoryTest {
   }
 
   @Test
-  void overdraft_sparesALargeRequest_thatTheMemberIsSlowToAnswer() {
-    var patient = new Client();
-    var upload = new Upload(patient.connection);
-    assertThat(upload.mayRead(MEBIBYTE, () -> {}, () -> {})).isTrue();
-    upload.arrived(MEBIBYTE);
-    upload.completed();
-    pass(Duration.ofSeconds(20));
+  void cancelledWork_countsUntilItLeavesItsQueue_andRejectsOnlyItsSender() {
+    var flood = new Client().of("flood");
+    var call =
+        Context.current().withValue(ConnectionMemory.OF_CALL, flood.connection).withCancellation();
+    var permits = new ArrayList<Permit>();
+    call.run(() -> permits.add(flood.connection.permit()));
+    try (var _ = permits.getFirst().maybeQueue(CAPACITY / 2)) {
+      assertThat(memory.usage().kept()).as("while the connection counts it").isZero();
+      call.close();
+      flood.channel.close().syncUninterruptibly();
+      assertThat(isAdmitted(new Client().of("flood").connection.permit())).isFalse();
+      assertThat(isAdmitted(new Client().of("quiet").connection.permit())).isTrue();
+      assertThat(isAdmitted(permits.getFirst())).as("to its next queue").isTrue();
+    }
+    assertThat(memory.usage().kept()).isZero();
+    assertThat(isAdmitted(new Client().of("flood").connection.permit())).isTrue();
+  }
 
-    List<Client> crowd = Stream.generate(Client::new).limit(100).toList();
-    crowd.forEach(client -> client.connection.keep(MEBIBYTE / 4));
+  private static boolean isAdmitted(Permit permit) {
+    try (var queued = permit.maybeQueue(0)) {
+      return queued != null;
+    }
+  }
+
+  @Test
+  void fullHeap_letsLargeWorkRunOneAtATime_andClosesNobody() {
+    isHeapFull = true;
+    Permit first = new Client().ask("first", MEBIBYTE);
+    new Client().ask("second", MEBIBYTE);
+    new Client().ask("small", Permit.SMALL_BYTES);
+    pass(Duration.ofSeconds(30));
+    assertThat(events).containsExactly("first", "small");
+    first.close();
     pass(Duration.ZERO);
-
-    assertThat(crowd).anyMatch(client -> !client.channel.isOpen());
-    assertThat(patient.channel.isOpen()).isTrue();
+    assertThat(events).endsWith("second");
+    assertThat(clients).allMatch(client -> client.channel.isOpen());
   }
 
   @Test
@@ -330,25 +353,17 @@ final class ClientMemoryTest {
   }
 
   @Test
-  void busyMember_blamesNoClient_andAProvenOneMayPause() {
-    Client proven = new Client().send(8 * MEBIBYTE);
-    proven.read(Integer.MAX_VALUE);
-    proven.send(7 * MEBIBYTE);
-    Client fresh = new Client().send(7 * MEBIBYTE);
+  void busyMember_blamesNoClient_andAClientMayPause() {
+    Client paused = new Client().send(14 * MEBIBYTE);
     Permit large = new Client().connection.permit();
     assertThat(large.maybeTake(12 * MEBIBYTE)).isFalse();
     large.awaitMore(() -> events.add("waiter"), null);
-
     // The event loop gets no turn in this time.
     nowNanos += Duration.ofSeconds(30).toNanos();
-    pass(Duration.ZERO);
-    assertThat(fresh.channel.isOpen()).isTrue();
-
     pass(Duration.ofSeconds(9));
-    assertThat(fresh.channel.isOpen()).isFalse();
-    assertThat(proven.channel.isOpen()).isTrue();
+    assertThat(paused.channel.isOpen()).isTrue();
     pass(Duration.ofSeconds(2));
-    assertThat(proven.channel.isOpen()).isFalse();
+    assertThat(paused.channel.isOpen()).isFalse();
     pass(Duration.ZERO);
     assertThat(events).containsExactly("waiter");
   }

@@ -134,6 +134,16 @@ final class TimeSlicesTest {
   }
 
   @Test
+  void loneClient_neverQueues() {
+    EmbeddedChannel connection = connection(LoopRounds.ROUND_NANOS / 3);
+    for (int requests = 1; requests <= 10; requests++) {
+      var _ = connection.writeOneInbound(Unpooled.buffer().writeByte(0));
+      assertThat(read).isEqualTo(requests);
+      loop.runScheduledPendingTasks();
+    }
+  }
+
+  @Test
   void cheapBytes_areReadAtOnce() {
     EmbeddedChannel connection = connection(0);
     var _ = connection.writeOneInbound(Unpooled.wrappedBuffer(new byte[SENT_BYTES]));

@@ -8,6 +8,7 @@ import io.grpc.stub.StreamObserver;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.server.api.OpenStreams;
 import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.ConnectionMemory;
 import io.kvorum.testkit.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,12 +16,16 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 final class WaitingCallsTest {
-  private final WaitingCalls calls = new WaitingCalls(new OpenStreams(), new ClientMemory(1 << 20));
+  private final ClientMemory memory = new ClientMemory(1 << 20);
+  private final WaitingCalls calls = new WaitingCalls(new OpenStreams(), memory);
   private final CompletableFuture<Boolean> write = new CompletableFuture<>();
 
   @Test
   void cancelledCalls_countUntilTheirWritesAreAnswered() {
-    try (var context = Context.current().withCancellation()) {
+    try (var context =
+        Context.current()
+            .withValue(ConnectionMemory.OF_CALL, memory.current())
+            .withCancellation()) {
       context.run(() -> assertThat(isAdmitted(200_000)).isTrue());
       assertThat(isAdmitted(1)).isTrue();
     }

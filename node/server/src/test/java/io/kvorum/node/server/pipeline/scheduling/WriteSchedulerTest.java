@@ -11,6 +11,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -18,14 +20,15 @@ import org.junit.jupiter.api.Test;
 final class WriteSchedulerTest {
   private static final int MEMBERS = 3;
   private static final int CONNECTIONS = 200;
-  private static final long LONE_WINDOW = 16 << 20;
+  private static final long RAFT_BYTES = 32 << 20;
   private static final long SECOND_MICROS = 1_000_000;
   private static final long RATE = 400_000;
   private static final Allowance PACED = new Allowance(Long.MAX_VALUE, 0, RATE / 10.0, MEMBERS);
+  private static final Allowance AMPLE = new Allowance(Long.MAX_VALUE, Long.MAX_VALUE, 0, MEMBERS);
   private static final WriteCost SMALL = put(300);
   private static final WriteCost LARGE = put(500_000);
 
-  private final WriteScheduler<String> scheduler = new WriteScheduler<>(1 << 20, 2 << 20);
+  private final WriteScheduler<String> scheduler = new WriteScheduler<>(1 << 20);
 
   private static WriteCost put(int bytes) {
     return new WriteCost(Kind.storing(bytes), bytes, bytes, 0, 0);
@@ -55,12 +58,15 @@ final class WriteSchedulerTest {
     long busy;
     long stored;
 
+    /// How many times slower the log is than usual.
+    int slowness = 1;
+
     record Event(long at, Runnable action) {}
 
     Cluster(Allowance allowance, long roundTrip) {
       this.roundTrip = roundTrip;
       for (int i = 0; i < MEMBERS; i++) {
-        members.add(new WriteScheduler<>(LONE_WINDOW, Long.MAX_VALUE));
+        members.add(new WriteScheduler<>(RAFT_BYTES));
       }
       tick(allowance, 0);
     }
@@ -87,7 +93,6 @@ final class WriteSchedulerTest {
 
     /// A connection that makes one write after the other.
     final class Client {
-      final String tenant;
       final WriteScheduler<Client> member;
       final Ticket<Client> ticket;
       final long bytes;
@@ -97,7 +102,6 @@ final class WriteSchedulerTest {
       long answers;
 
       Client(String tenant, int index, Load load, long pause) {
-        this.tenant = tenant;
         this.pause = pause;
         member = members.get(index);
         bytes = load.storedBytes();
@@ -114,7 +118,7 @@ final class WriteSchedulerTest {
 
       /// The log takes 25,000 small writes or 100 MB a second.
       void start() {
-        long work = 40 + bytes / 100;
+        long work = slowness * (40 + bytes / 100);
         busyUntil = Math.max(busyUntil, now) + work;
         events.add(new Event(busyUntil + roundTrip, () -> answered(work)));
       }
@@ -124,31 +128,57 @@ final class WriteSchedulerTest {
         stored += bytes;
         answers++;
         slowest = Math.max(slowest, now - sent);
-        members.forEach(each -> each.sawWriter(tenant));
-        member.finish(ticket, bytes, ticket.cost.copies() * bytes, 0).forEach(Client::start);
+        member.finish(ticket, bytes, ticket.cost.copies() * bytes).forEach(Client::start);
         events.add(new Event(now + pause, this::send));
       }
     }
   }
 
   @Test
-  void neighbour_waitsForNoFlood_onAnyMember() {
+  void neighbourOfAnyFlood_isAnsweredLongBeforeItsTimeout() {
     Seeds.forEach(
-        40,
+        20,
         random -> {
-          var cluster = new Cluster(random.nextBoolean() ? PACED : Allowance.UNLIMITED, 2_000);
+          var cluster = new Cluster(random.nextInt(4) == 0 ? PACED : AMPLE, 2_000);
+          cluster.slowness = random.nextInt(10, 50);
+          Load load = Load.draw(random);
+          int calls = load.cost().equals(SMALL) ? 50 * CONNECTIONS : CONNECTIONS;
+          cluster.flood("a", calls, random.nextInt(MEMBERS) + 1, load);
+          cluster.run(60 * SECOND_MICROS);
           var neighbour =
               cluster.new Client("b", random.nextInt(MEMBERS), new Load(SMALL, 100), 10_000);
-          Load load = Load.draw(random);
-          int usedMembers = random.nextInt(MEMBERS) + 1;
-          cluster.run(SECOND_MICROS / 10);
-          int calls = load.cost().equals(SMALL) ? 10 * CONNECTIONS : CONNECTIONS;
-          cluster.flood("a", calls, usedMembers, load);
-          cluster.run(SECOND_MICROS);
-
-          assertThat(neighbour.slowest).as("beside %s", load).isLessThan(50_000);
-          assertThat(neighbour.answers).isGreaterThan(18);
+          cluster.run(20 * SECOND_MICROS);
+          assertThat(neighbour.slowest).as("beside %s", load).isLessThan(5 * SECOND_MICROS);
+          assertThat(neighbour.answers).isGreaterThan(3);
         });
+  }
+
+  @Test
+  void secondUser_takesFromTheFirstOnlyWhatItUses() {
+    Seeds.forEach(
+        20,
+        random -> {
+          Load load = Load.draw(random);
+          var alone = new Cluster(AMPLE, random.nextLong(100_000));
+          var shared = new Cluster(AMPLE, alone.roundTrip);
+          var _ = shared.new Client("b", 0, new Load(SMALL, 100), SECOND_MICROS / 10);
+          for (Cluster cluster : List.of(alone, shared)) {
+            cluster.flood("a", 64, 1, load);
+            cluster.run(2 * SECOND_MICROS);
+          }
+          assertThat(shared.stored).isGreaterThan(alone.stored * 95 / 100);
+        });
+  }
+
+  @Test
+  void smallWrite_needsNoLock_whileNobodyWaits() throws Exception {
+    ticks(1, AMPLE);
+    synchronized (scheduler) {
+      var write =
+          new FutureTask<>(() -> scheduler.finish(offer("small", SMALL, Offer.STARTS), 300, 0));
+      Thread.ofPlatform().start(write);
+      assertThat(write.get(2, TimeUnit.MINUTES)).isEmpty();
+    }
   }
 
   @Test
@@ -215,9 +245,9 @@ final class WriteSchedulerTest {
   @Test
   void deletion_isChargedButNotPaced_andAFailedWriteIsRefunded() {
     ticks(1, PACED);
-    scheduler.finish(offer("fails", LARGE, Offer.STARTS), 0, 0, 0);
-    scheduler.finish(offer("fails again", LARGE, Offer.STARTS), 0, 0, 0);
-    scheduler.finish(offer("deletion", put(0), Offer.STARTS), RATE, 0, 0);
+    scheduler.finish(offer("fails", LARGE, Offer.STARTS), 0, 0);
+    scheduler.finish(offer("fails again", LARGE, Offer.STARTS), 0, 0);
+    scheduler.finish(offer("deletion", put(0), Offer.STARTS), RATE, 0);
 
     offer("another deletion", put(0), Offer.STARTS);
     offer("large", LARGE, Offer.WAITS_FOR_SPACE);
@@ -227,7 +257,7 @@ final class WriteSchedulerTest {
   @Test
   void hugeDeletion_delaysLaterPutsForASecond() {
     ticks(1, PACED);
-    scheduler.finish(offer("deletion", put(0), Offer.STARTS), 100 * RATE, 0, 0);
+    scheduler.finish(offer("deletion", put(0), Offer.STARTS), 100 * RATE, 0);
     scheduler.tick(PACED, 100 * RATE, true);
     offer("large", LARGE, Offer.WAITS_FOR_SPACE);
     assertThat(ticks(10, PACED)).containsExactly("large");
@@ -236,7 +266,7 @@ final class WriteSchedulerTest {
   @Test
   void hugeDeletion_inATransactionThatAlsoPuts_delaysLaterPutsForASecond() {
     ticks(1, PACED);
-    scheduler.finish(offer("replacement", SMALL, Offer.STARTS), 100 * RATE, 0, 0);
+    scheduler.finish(offer("replacement", SMALL, Offer.STARTS), 100 * RATE, 0);
     scheduler.tick(PACED, 100 * RATE, true);
     offer("small", SMALL, Offer.WAITS_FOR_SPACE);
 
@@ -247,12 +277,12 @@ final class WriteSchedulerTest {
   void hugeDeletion_besideACopy_costsASecond_butAGrownValueCostsItsSize() {
     var copy = new WriteCost(Kind.SMALL, 50, 300, 1, 0);
     ticks(1, PACED);
-    scheduler.finish(offer("deletion", copy, Offer.STARTS), 100 * RATE, 1, 0);
+    scheduler.finish(offer("deletion", copy, Offer.STARTS), 100 * RATE, 1);
     scheduler.tick(PACED, 100 * RATE, true);
     var grown = offer("grown", copy, Offer.WAITS_FOR_SPACE);
     assertThat(ticks(10, PACED)).containsExactly("grown");
 
-    scheduler.finish(grown, 10 * RATE, 10 * RATE, 0);
+    scheduler.finish(grown, 10 * RATE, 10 * RATE);
     scheduler.tick(PACED, 10 * RATE, true);
     offer("small", SMALL, Offer.WAITS_FOR_SPACE);
     assertThat(ticks(30, PACED)).isEmpty();
@@ -262,7 +292,7 @@ final class WriteSchedulerTest {
   void retry_keepsWhatTheTimedOutWriteHasSaved_forAMinute() {
     var copies = new WriteCost(Kind.LARGE, 50, (2 << 20) + 8 * RATE, 16, 0);
     ticks(1, PACED);
-    for (int pause : List.of(WriteScheduler.SHARED_TICKS, 10)) {
+    for (int pause : List.of(WriteScheduler.KEPT_TICKS, 10)) {
       offer("times out", copies, Offer.WAITS_FOR_SPACE);
       assertThat(ticks((int) (7 * copies.storedBytes() / RATE), PACED)).isEmpty();
       assertThat(scheduler.removeIf(_ -> true)).hasSize(1);
@@ -271,30 +301,6 @@ final class WriteSchedulerTest {
     offer("retry", copies, Offer.WAITS_FOR_SPACE);
 
     assertThat(ticks((int) (4 * copies.storedBytes() / RATE), PACED)).containsExactly("retry");
-  }
-
-  @Test
-  void flood_leavesRoomInTheQueue_forANeighboursBacklog() {
-    ticks(1, new Allowance(0, 0, 0, 1));
-    flood(put(10_000));
-    for (int i = 0; i < 10; i++) {
-      offer("neighbour", put(20_000), Offer.WAITS_FOR_SPACE);
-    }
-  }
-
-  /// Permissions are checked only when a write is applied.
-  @Test
-  void floodOfAdditions_doesNotRejectThoseOfOthers() {
-    var addition = new WriteCost(Kind.ACCOUNTS, 8_000, 0, 0, 0);
-    flood(addition);
-    offer("operator", addition, Offer.WAITS_IN_QUEUE);
-  }
-
-  private void flood(WriteCost cost) {
-    Share tenant = Share.ofUser("a", "a", this);
-    assertThat(
-            IntStream.range(0, 300).mapToObj(_ -> scheduler.offer(new Ticket<>("", tenant, cost))))
-        .endsWith(Offer.REJECTED);
   }
 
   /// A snapshot brings all the bytes that the cluster has ever written.
@@ -308,30 +314,9 @@ final class WriteSchedulerTest {
   }
 
   @Test
-  void fullQueue_rejectsOnlyTheFlood_untilItsClientLeaves() {
-    ticks(1, new Allowance(0, 0, 0, 1));
-    offer("abandoned", put(2 << 20), Offer.WAITS_FOR_SPACE);
-    offer("late", LARGE, Offer.REJECTED);
-    offer("small", SMALL, Offer.WAITS_FOR_SPACE);
-
-    scheduler.removeIf(ticket -> ticket.write.equals("abandoned"));
-    offer("later", LARGE, Offer.WAITS_FOR_SPACE);
-    assertThat(ticks(1, Allowance.UNLIMITED)).containsExactlyInAnyOrder("small", "later");
-  }
-
-  @Test
-  void window_opensAfterALostWrite_withoutALeader_andWhenTheNeighbourHasLeft() {
-    scheduler.sawWriter("b");
-    scheduler.sawWriter("a");
-    var lost = offer("lost", LARGE, Offer.STARTS);
+  void window_opensWithoutALeader() {
+    offer("first", put(1 << 20), Offer.STARTS);
     offer("second", LARGE, Offer.WAITS_IN_QUEUE);
-    offer("third", LARGE, Offer.WAITS_IN_QUEUE);
-    assertThat(ticks(WriteScheduler.SILENT_TICKS, Allowance.UNLIMITED)).containsExactly("second");
-    assertThat(scheduler.finish(lost, 0, 0, 0)).isEmpty();
-    assertThat(scheduler.tick(Allowance.UNLIMITED, 0, false)).containsExactly("third");
-
-    ticks(WriteScheduler.SHARED_TICKS, Allowance.UNLIMITED);
-    offer("fourth", LARGE, Offer.STARTS);
-    offer("fifth", LARGE, Offer.STARTS);
+    assertThat(scheduler.tick(Allowance.UNLIMITED, 0, false)).containsExactly("second");
   }
 }
