@@ -2,17 +2,24 @@ package io.kvorum.node.server;
 
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.ClientCall;
+import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
 import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.config.NodeConfigReader;
 import io.kvorum.node.datadir.StateDirectory;
 import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.proto.etcd.Compare;
+import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.proto.etcd.LeaseGrantRequest;
+import io.kvorum.node.proto.etcd.LeaseGrpc;
+import io.kvorum.node.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RequestOp;
@@ -67,7 +74,8 @@ final class WarmUp implements AutoCloseable {
 
   private static final long REAL_CALLS_PER_SECOND = 100;
   private static final InetAddress HOST = InetAddress.ofLiteral("127.0.0.1");
-  private static final int KEYS = 1_000;
+  private static final int KEYS = 100;
+  private static final int ROUNDS_PER_LEASE = 16;
   private static final int CLIENTS = 4;
 
   private final LocalStatus member;
@@ -259,7 +267,7 @@ final class WarmUp implements AutoCloseable {
         .build();
   }
 
-  /// Puts, reads and updates keys that a watch follows.
+  /// Makes the calls of kube-apiserver and of a lock, on keys that a watch follows.
   private void load(ManagedChannel channel, String prefix) {
     var watch =
         WatchCreateRequest.newBuilder()
@@ -271,7 +279,13 @@ final class WarmUp implements AutoCloseable {
     events.start(new ClientCall.Listener<>() {}, new Metadata());
     events.sendMessage(WatchRequest.newBuilder().setCreateRequest(watch).build());
     events.request(Integer.MAX_VALUE);
-    KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel).withWaitForReady();
+    // The compiler leaves out what it has not seen, such as the headers of etcd's client.
+    var headers = new Metadata();
+    headers.put(Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER), "3.6");
+    Channel client =
+        ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+    KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(client).withWaitForReady();
+    LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(client);
     for (int round = 0; !end.isDone(); round++) {
       ByteString key = ByteString.copyFromUtf8(prefix + round % KEYS);
       var put =
@@ -293,6 +307,14 @@ final class WarmUp implements AutoCloseable {
                   .addSuccess(RequestOp.newBuilder().setRequestPut(put))
                   .addFailure(RequestOp.newBuilder().setRequestRange(get))
                   .build());
+      if (round % ROUNDS_PER_LEASE == 0) {
+        long lease = leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build()).getID();
+        var _ = kv.put(put.toBuilder().setLease(lease).build());
+        var _ = kv.range(get.toBuilder().setRangeEnd(watch.getRangeEnd()).setLimit(5).build());
+        var _ = leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
+        var _ = kv.range(get);
+        var _ = kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(key).build());
+      }
       rounds.increment();
     }
   }

@@ -33,8 +33,7 @@ final class ApplyCostTest {
   private static final Bytes LARGE = Bytes.wrap(new byte[100_000]);
 
   private final MemoryStore store = new MemoryStore();
-  private final KvStateMachine kv =
-      KvStateMachine.open(store, new ApplyBounds(64 << 10, 8 << 20, 0));
+  private KvStateMachine kv = KvStateMachine.open(store, new ApplyBounds(64 << 10, 8 << 20, 0));
 
   static Stream<Command> replacements() {
     var put = Command.Put.of(KEY, KEY);
@@ -60,6 +59,22 @@ final class ApplyCostTest {
     store.write(batch);
 
     assertThat(apply(replacement).events()).singleElement().matches(Event::lacksPrevious);
+  }
+
+  /// Both rows of the key are taken away.
+  @Test
+  void recentlyWrittenKey_needsNoLookup_evenForItsEvent() {
+    kv = KvStateMachine.open(store, ApplyBounds.within(1 << 20, 1 << 20));
+    Bytes pod = Bytes.wrap(new byte[8_000]);
+    apply(Command.Put.of(KEY, pod));
+    KvStore.Batch batch = store.newBatch();
+    batch.delete(KvStore.Space.LIVE, KEY.array());
+    batch.delete(KvStore.Space.HISTORY, Rows.historyKey(2, 0));
+    store.write(batch);
+
+    assertThat(apply(Command.Put.of(KEY, KEY)).events())
+        .singleElement()
+        .matches(event -> event.previous() != null && event.previous().value().equals(pod));
   }
 
   @Test

@@ -259,10 +259,7 @@ final class KvRandomTest {
           KvStateMachine kv = KvStateMachine.open(store, bounds);
           while (kv.appliedIndex() < log.size()) {
             int from = (int) Math.max(0, kv.appliedIndex() - random.nextInt(3));
-            int to =
-                Math.min(
-                    log.size(),
-                    (int) kv.appliedIndex() + 1 + random.nextInt(40));
+            int to = Math.min(log.size(), (int) kv.appliedIndex() + 1 + random.nextInt(40));
             Applied applied = apply(kv, log.subList(from, to));
             for (int i = from; i < to; i++) {
               Outcome outcome = applied.outcomes().get(i - from);
@@ -317,7 +314,12 @@ final class KvRandomTest {
               FaultyStore.interrupting(
                   () -> Optional.ofNullable(interruptions.poll()).ifPresent(Runnable::run));
           var bounds =
-              new ApplyBounds(1 << random.nextInt(11, 20), 1 << 20, 1 << 20, random.nextInt(4));
+              new ApplyBounds(
+                  1 << random.nextInt(11, 20),
+                  1 << 20,
+                  1 << 20,
+                  random.nextInt(4),
+                  random.nextInt(500));
           KvStateMachine kv = KvStateMachine.open(store, bounds);
           KvStateMachine plain = KvStateMachine.open(new MemoryStore());
           Runnable applyNext =

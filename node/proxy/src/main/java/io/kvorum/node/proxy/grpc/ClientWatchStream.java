@@ -392,7 +392,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
         ownStream.close();
         pause();
         pausingForClient = true;
-      } else if (connection.isStalled()) {
+      } else if (connection.hasStopped(TimeUnit.NANOSECONDS.toMillis(MAX_UNREAD_NANOS))) {
         end(TOO_SLOW, new Metadata());
       }
     }

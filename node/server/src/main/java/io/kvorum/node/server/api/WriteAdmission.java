@@ -138,7 +138,7 @@ public final class WriteAdmission {
     }
   }
 
-  /// Called every [WriteScheduler#TICK_MILLIS].
+  /// Called every [WriteScheduler#TICK_MILLIS], unless it [#isIdle].
   ///
   /// @param writtenBytes what all members have stored since the last tick
   /// @param isFull whether the writes that wait for space will get none
@@ -201,7 +201,7 @@ public final class WriteAdmission {
     private long storedBytes;
     private long copiedBytes;
 
-    /// Until when it may find Raft full; 0 before the first time.
+    /// Until when it may find the pool or Raft full; 0 before the first time.
     private long deadlineNanos;
 
     Write(UnaryCall<?> call) {
@@ -346,7 +346,11 @@ public final class WriteAdmission {
     private void enqueue() {
       queued = call.memory.maybeQueue(entry.length);
       if (queued == null) {
-        answer(new Answer.TooManyRequests());
+        if (mayWait()) {
+          call.connection.retry(this::reserved);
+        } else {
+          answer(new Answer.TooManyRequests());
+        }
         return;
       }
       enter(State.QUEUED);
@@ -396,7 +400,7 @@ public final class WriteAdmission {
 
     @Override
     protected void answered(Answer answer) {
-      if (answer instanceof Answer.TooManyRequests && mayWaitForRaft()) {
+      if (answer instanceof Answer.TooManyRequests && mayWait()) {
         enter(State.QUEUED);
         scheduler.requeue(ticket());
         return;
@@ -416,7 +420,7 @@ public final class WriteAdmission {
       }
     }
 
-    private boolean mayWaitForRaft() {
+    private boolean mayWait() {
       long now = System.nanoTime();
       deadlineNanos = deadlineNanos == 0 ? now + ClientMemory.MAX_WAIT.toNanos() : deadlineNanos;
       return !isDraining && now - deadlineNanos < 0;

@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 final class ReadersTest {
-  private final ClientMemory memory = new ClientMemory(1 << 20);
+  private final ClientMemory memory = new ClientMemory(4 << 20);
 
   @Test
   void endlessReadsOfOneTenant_leaveAThreadToAnother() throws InterruptedException {

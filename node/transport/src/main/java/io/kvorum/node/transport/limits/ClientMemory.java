@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 /// | memory | examples | when it is short |
 /// |---|---|---|
 /// | reserved | a large request; a response that is being built | the work waits for its turn |
-/// | unsent | responses and events that a client has not taken | a connection that takes none is closed |
+/// | unsent | responses and events that a client has not taken | a stalled connection is closed |
 /// | kept | open calls, the work of cancelled ones, watchers, leases | less is left for the other two |
 ///
 /// Small work reserves nothing, so it never waits. If there is so much of it that the pool is over
@@ -190,14 +190,13 @@ public final class ClientMemory {
   // ---- Permits
 
   /// Whether a new call may queue work. A sender's cancelled calls must leave as much of the pool
-  /// free as they take, and large requests end when open calls fill it.
-  boolean admits(Object sender, long requestBytes) {
+  /// free as they take.
+  boolean admits(Object sender) {
     if (!isCrowded) {
       return true;
     }
     synchronized (this) {
-      return abandoned.of(sender) <= Math.max(FREE_BYTES, capacity - abandoned.total())
-          && (requestBytes <= FREE_BYTES || kept <= capacity);
+      return abandoned.of(sender) <= Math.max(FREE_BYTES, capacity - abandoned.total());
     }
   }
 
@@ -324,7 +323,7 @@ public final class ClientMemory {
         }
       }
       full = reserved + unsent > room();
-      isCrowded = kept + abandoned.total() > capacity / 2;
+      isCrowded = abandoned.total() > capacity / 2;
       slow = waiting.isEmpty() ? 0 : slow;
       if (!waiting.isEmpty() && !isCheckScheduled) {
         isCheckScheduled = true;
@@ -381,7 +380,8 @@ public final class ClientMemory {
   private void closeStalled() {
     long wanted =
         waiting.stream()
-            .filter(each -> !each.connection.isStalled())
+            .takeWhile(each -> now() - each.sinceNanos() >= Protection.NOTICEABLE_WAIT.toNanos())
+            .filter(each -> !each.connection.isStalled() && !hasItsShare(each.connection))
             .mapToLong(Permit::wanted)
             .max()
             .orElse(0);

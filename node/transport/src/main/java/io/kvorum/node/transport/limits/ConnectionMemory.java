@@ -8,9 +8,11 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufHolder;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
+import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.netty.util.concurrent.ImmediateEventExecutor;
@@ -178,8 +180,21 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   }
 
   /// Whether the client has moved less than a tenth of its bytes in ten seconds. Thread-safe.
-  public boolean isStalled() {
+  boolean isStalled() {
     return ticks >= STALL_TICKS;
+  }
+
+  /// Whether the client has stopped reading for this long, as opposed to reading slowly. The kernel
+  /// sends only while the client's TCP and HTTP/2 windows let it. Thread-safe.
+  public boolean hasStopped(long millis) {
+    try {
+      return (isStalled() || ticks * TICK_MILLIS >= millis)
+          && !(channel instanceof EpollSocketChannel socket
+              && socket.tcpInfo().lastDataSent() < millis);
+    } catch (ChannelException _) {
+      // The socket is closed.
+      return true;
+    }
   }
 
   boolean isSlow() {
@@ -364,7 +379,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
 
   /// How much closing this connection would help. What it is taking leaves by itself.
   double weight() {
-    return reportedKept + reportedUnsent * (ticks + 1.0) / STALL_TICKS;
+    return reportedKept + reportedUnsent * (ticks + 0.2) / SLOW_TICKS;
   }
 
   /// Bypasses the handlers, which would wait for the streams to end.

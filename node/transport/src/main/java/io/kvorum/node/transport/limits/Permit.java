@@ -66,13 +66,12 @@ public final class Permit implements ResponseBudget, AutoCloseable {
     this.memory = connection.memory;
   }
 
-  /// Counts the call's work while it is in a queue. An open call takes no lock of the pool for
-  /// that.
+  /// Follows the call's work while it is in a queue, and counts it once the call is cancelled.
   ///
   /// @param requestBytes the size of the request, if it can be large
   /// @return null if the call is rejected, which is possible only at its first queue
   public @Nullable Queued maybeQueue(long requestBytes) {
-    isAdmitted = isAdmitted || memory.admits(sender(), requestBytes);
+    isAdmitted = isAdmitted || memory.admits(sender());
     if (!isAdmitted) {
       return null;
     }

@@ -252,7 +252,7 @@ final class ClientMemoryTest {
   }
 
   @Test
-  void clientsThatMoveBytes_areNeverClosed_andOthersAreServed() {
+  void clientsThatKeepTheirPace_areNeverClosed_andOthersAreServed() {
     Seeds.forEach(20, random -> new ClientMemoryTest().slowCrowd(random));
   }
 
@@ -295,8 +295,7 @@ final class ClientMemoryTest {
     assertThat(steady.channel.isOpen()).isTrue();
   }
 
-  /// Slow and stalled readers ask for far more than there is, and slow writers send a byte at a
-  /// time.
+  /// Slow and stalled readers ask for far more than there is, and writers send nothing.
   private void slowCrowd(RandomGenerator random) {
     var moves = new LinkedHashMap<Client, Runnable>();
     for (int i = random.nextInt(1, 12); i > 0; i--) {
@@ -305,18 +304,12 @@ final class ClientMemoryTest {
         reader.sendInTurn(MEBIBYTE / 4);
       }
       if (random.nextInt(4) > 0) {
-        int slices = random.nextInt(2);
-        moves.put(
-            reader,
-            () -> {
-              reader.connection.moved(1);
-              reader.read(slices);
-            });
+        moves.put(reader, () -> reader.read(1 + reader.unread.size() / 20));
       }
       var writer = new Client();
       var upload = new Upload(writer.connection);
       var _ = upload.mayRead(random.nextInt(MEBIBYTE), () -> {}, () -> {});
-      moves.put(writer, () -> upload.arrived(1));
+      var _ = writer.channel.closeFuture().addListener(_ -> upload.release());
     }
     var polite = new Client();
     for (int served = 0; served < 20; served++) {
@@ -459,7 +452,7 @@ final class ClientMemoryTest {
     assertThat(large.maybeTake(6 * MEBIBYTE)).isFalse();
     large.awaitMore(() -> events.add("quiet"), null);
 
-    for (int second = 1; second < 20; second++) {
+    for (int second = 1; second < ClientMemory.MAX_WAIT.toSeconds(); second++) {
       pass(Duration.ofSeconds(1));
       int slices = second % 8 == 0 ? 1 : 0;
       clients.forEach(client -> client.connection.moved(1));

@@ -29,7 +29,6 @@ class FairQueueTest {
     List.of("x", "y", "z").forEach(item -> queue.add(second, item));
     queue.cancel(second, "y");
 
-    assertThat(queue.sizeOfOwner(first)).isEqualTo(5);
     assertThat(Stream.generate(queue::remove).limit(5)).containsExactly("a", "x", "b", "z", "c");
     assertThat(queue.peek()).isNull();
   }

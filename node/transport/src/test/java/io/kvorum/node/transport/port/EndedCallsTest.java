@@ -191,7 +191,7 @@ final class EndedCallsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"Put, 7800", "Put, 0800", "Put, 7b7c", "Txn, 0a000a00"})
+  @CsvSource({"Put, 7b7c", "Txn, 0a000a00"})
   void requestOfCountlessFields_isNotParsed(String method, String field) throws Exception {
     open(Duration.ZERO);
     try (var socket = new Socket(host, PORT)) {
@@ -201,11 +201,13 @@ final class EndedCallsTest {
     }
   }
 
-  @Test
-  void manyUnknownFields_areNotKept() throws Exception {
+  @ParameterizedTest
+  @CsvSource({"7800, 100", "7800, 500000", "0800, 500000"})
+  void manyUnknownFields_areNotKept(String field, int count) throws Exception {
     open(Duration.ZERO);
     try (var socket = new Socket(host, PORT)) {
-      gzipCall("Range", HexFormat.of().parseHex("7800".repeat(100) + "1807"), Http2Bytes.END_STREAM)
+      gzipCall(
+              "Range", HexFormat.of().parseHex(field.repeat(count) + "1807"), Http2Bytes.END_STREAM)
           .drainTo(socket.getOutputStream());
       assertThat(ranges.take()).isEqualTo(RangeRequest.newBuilder().setLimit(7).build());
     }

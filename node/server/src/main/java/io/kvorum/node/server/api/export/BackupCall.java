@@ -35,6 +35,9 @@ final class BackupCall<T> {
   /// The same while others wait for its place. Pings or other calls may keep its connection moving.
   private static final long BUSY_STALL_SECONDS = 30;
 
+  /// Buffers take this much even if nobody reads. A client that has taken more may pause longer.
+  private static final int BUFFER_BYTES = 8 << 20;
+
   private final ServerCallStreamObserver<T> call;
   private final @Nullable ConnectionMemory connection = ConnectionMemory.OF_CALL.get();
   private final Semaphore wakeUp = new Semaphore(0);
@@ -43,6 +46,7 @@ final class BackupCall<T> {
   private volatile @Nullable Thread waiter;
 
   private BooleanSupplier othersWait = () -> false;
+  private long sentBytes;
 
   /// Takes over a call. gRPC allows that only before the call's handler returns.
   BackupCall(ServerCallStreamObserver<T> call) {
@@ -120,7 +124,8 @@ final class BackupCall<T> {
             && losesPlace(
                 ++stalledSeconds,
                 othersWait.getAsBoolean(),
-                connection != null && connection.isStalled())) {
+                connection != null
+                    && connection.hasStopped(sentBytes > BUFFER_BYTES ? 10_000 : 2_000))) {
           Protection.SLOW_CLIENT.record(connection, "it has stopped reading a backup");
           throw new ReaderGoneException("the client stopped reading");
         }
@@ -130,6 +135,7 @@ final class BackupCall<T> {
       }
     }
     call.onNext(message);
+    sentBytes += MESSAGE_BYTES;
   }
 
   static boolean losesPlace(long stalledSeconds, boolean othersWait, boolean isConnectionStalled) {

@@ -25,6 +25,9 @@ public record WriteCost(Kind kind, int entryBytes, long storedBytes, int copies,
   /// The rows are an upper bound, so one scan must not fill a window.
   private static final int MAX_SCAN_BYTES = 4 << 20;
 
+  /// A copied value may have grown since the estimate.
+  private static final int MIN_COPY_BYTES = 32 << 10;
+
   /// Writes of different kinds never wait for each other.
   public enum Kind {
     /// It needs no space, or frees some.
@@ -61,7 +64,9 @@ public record WriteCost(Kind kind, int entryBytes, long storedBytes, int copies,
   /// How long it occupies the log, the links and the apply stage, as the size of a value.
   long workBytes() {
     long scan = Math.min(scannedRows * ROW_BYTES, MAX_SCAN_BYTES);
-    return CALL_BYTES + Math.max(entryBytes, storedBytes) + scan;
+    return CALL_BYTES
+        + Math.max(Math.max(entryBytes, storedBytes), copies > 0 ? MIN_COPY_BYTES : 0)
+        + scan;
   }
 
   private static final class Sums {

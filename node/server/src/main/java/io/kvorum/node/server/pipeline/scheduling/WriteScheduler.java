@@ -282,7 +282,10 @@ public final class WriteScheduler<T> {
       return false;
     }
     // A flow leaves room for the others, also for those of other members at the leader.
-    long window = Math.min(flow.windowBytes, (maxBytes - bytesInFlight) / members);
+    long window =
+        Math.min(
+            flow.windowBytes,
+            (maxBytes - bytesInFlight + flow.bytesInFlight) / Math.max(2, members));
     return !hasWindows || flow.bytesInFlight < Math.max(MIN_WINDOW_BYTES, window);
   }
 

@@ -308,7 +308,7 @@ final class WriteSchedulerTest {
   void debtThatCannotBePaid_isForgotten() {
     scheduler.tick(PACED, 1L << 40, true);
     ticks(1_000, PACED);
-    offer("first", LARGE, Offer.STARTS);
+    scheduler.finish(offer("first", LARGE, Offer.STARTS), LARGE.storedBytes(), 0);
     offer("next", LARGE, Offer.WAITS_FOR_SPACE);
     assertThat(ticks(10, PACED)).containsExactly("next");
   }
