@@ -52,9 +52,9 @@ final class AllocationIT {
           bytesOf(member, () -> client.put("key", VALUE) + watch.read().getEventsCount());
 
       System.out.printf("bytes: put %d, get %d, put and event %d%n", put, get, putAndEvent);
-      assertThat(put).isBetween(1_000L, 100_001L);
-      assertThat(get).isBetween(1_000L, 100_002L);
-      assertThat(putAndEvent).isBetween(put, 100_003L);
+      assertThat(put).isBetween(1_000L, 20_000L);
+      assertThat(get).isBetween(1_000L, 10_000L);
+      assertThat(putAndEvent).isBetween(put, 23_500L);
     }
   }
 

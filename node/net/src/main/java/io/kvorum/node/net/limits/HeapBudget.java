@@ -1,6 +1,7 @@
 package io.kvorum.node.net.limits;
 
-/// The one division of a member's heap. All parts can be full at once. All sizes are in bytes.
+/// The one division of a member's heap. Its parts fit even if all are full at once. All sizes are
+/// in bytes.
 public record HeapBudget(long heapBytes) {
   /// The classes, tables and connections of an idle member.
   private static final long IDLE_BYTES = 12 << 20;

@@ -271,7 +271,7 @@ public final class WriteAdmission {
     }
 
     private boolean maybeEstimate(Command command) {
-      if (command instanceof Command.Put put && !put.ignoreValue()) {
+      if (command instanceof Command.Put put && !put.ignoreValue() && !put.previousWanted()) {
         var cost = new WriteCost(WriteCost.Kind.storing(quotaCost), entry.length, quotaCost, 0, 0);
         ticket = new WriteScheduler.Ticket<>(this, call.share(), cost);
         return true;

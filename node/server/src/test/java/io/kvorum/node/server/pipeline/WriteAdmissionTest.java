@@ -10,6 +10,7 @@ import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Compare;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
@@ -173,6 +174,23 @@ final class WriteAdmissionTest {
     try (var view = kv.view()) {
       assertThat(WriteCost.of(txn, 0, view, true).storedBytes()).isBetween(1_000_000L, 1_100_000L);
     }
+  }
+
+  @Test
+  void shortTransactionsThatCompareRanges_doNotAllEnterTheLog() {
+    var all =
+        new Compare(
+            Bytes.utf8("a"),
+            Bytes.utf8("z"),
+            Compare.Target.VALUE,
+            Compare.Result.EQUAL,
+            0,
+            Bytes.EMPTY);
+    admission.tick(Allowance.UNLIMITED, 0, false);
+    for (int i = 0; i < 200; i++) {
+      propose(new Command.Txn(List.of(all, all, all, all), List.of((Command.Put) PUT), List.of()));
+    }
+    assertThat(proposed).hasSizeBetween(1, 50);
   }
 
   @Test

@@ -73,7 +73,7 @@ public final class ClientMemory {
   /// The reserved and unsent bytes, by [Share#group].
   private final Amounts inTransit = new Amounts();
 
-  /// The queued work of cancelled calls, by [Permit#sender].
+  /// The queued work of cancelled calls, by [ConnectionMemory#sender].
   private final Amounts abandoned = new Amounts();
 
   private long reserved;
@@ -418,11 +418,26 @@ public final class ClientMemory {
               .ifPresent(this::maybeUnpark);
         }
       }
-      while (unsent + allKept() > HeapBudget.withOverrun(capacity)
-          && kept + unsent > capacity / 3) {
+      while (isOverrun(allKept() - abandoned.total())) {
         closeHeaviestOrNewest();
       }
+      // Only its own sender pays for cancelled work.
+      if (!connection.isGone
+          && keptNow > FREE_BYTES
+          && !admits(connection.sender(connection.share()))
+          && isOverrun(allKept())) {
+        close(
+            connection,
+            Protection.MEMORY_FULL,
+            "its client's cancelled calls hold most of the rest");
+      }
     });
+  }
+
+  /// A full heap counts too, because small calls may hold more than their estimate.
+  private boolean isOverrun(long keptBytes) {
+    return kept + unsent > capacity / 3
+        && (unsent + keptBytes > HeapBudget.withOverrun(capacity) || isHeapFull.getAsBoolean());
   }
 
   /// If no connection holds much, there are too many. Those that were there first then stay.

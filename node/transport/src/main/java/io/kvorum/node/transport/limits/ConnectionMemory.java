@@ -47,10 +47,11 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// A client's time passes in ticks of its event loop, so a busy member blames it for no delay.
   static final long TICK_MILLIS = 100;
 
-  /// A client is slow if it has not moved a tenth of its bytes in this time.
+  /// A client is slow if it has not moved a quarter of its bytes in this time.
   static final int SLOW_TICKS = 20;
 
   /// After this time it is stalled. A shorter pause may be its garbage collector, or lost packets.
+  /// A faster client frees its memory before [ClientMemory#MAX_WAIT] is over for others.
   private static final int STALL_TICKS = 100;
 
   private static final long RETRY_MILLIS = 10;
@@ -60,7 +61,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   private final @Nullable Channel channel;
 
   private final Share alone = Share.of(this);
-  final Share unproven;
+  private final Share unproven;
 
   /// The share of the last call with a proven user.
   private volatile @Nullable Share proven;
@@ -86,7 +87,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// The permits of requests that have arrived, and whose streams are open.
   private int arrivedRequests;
 
-  /// The ticks of the client's turn, and the bytes, since it last moved a tenth.
+  /// The ticks of the client's turn, and the bytes, since it last moved a quarter.
   private volatile int ticks;
 
   private long movedBytes;
@@ -113,6 +114,11 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     this.channel = channel;
     unproven = Share.ofAddress(remote(), this);
     share = unproven;
+  }
+
+  /// A call's authenticated tenant or user, else its address. A new connection does not change it.
+  Object sender(Share ofCall) {
+    return (ofCall.isProven() ? ofCall : unproven).owner();
   }
 
   /// Returns the memory of a connection that a [ConnectionLimit] has accepted.
@@ -179,7 +185,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return isMemoryAmple() ? Math.min(bytes, memory.capacity() / 16) : ClientMemory.FREE_BYTES;
   }
 
-  /// Whether the client has moved less than a tenth of its bytes in ten seconds. Thread-safe.
+  /// Whether the client has moved less than a quarter of its bytes in ten seconds. Thread-safe.
   boolean isStalled() {
     return ticks >= STALL_TICKS;
   }
@@ -251,7 +257,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// Notes that the client has sent or taken bytes.
   void moved(long bytes) {
     movedBytes += bytes;
-    if (movedBytes >= (unsent + awaited + owed) / 10) {
+    if (movedBytes >= (unsent + awaited + owed) / 4) {
       progressed();
       followStall();
     }

@@ -71,7 +71,7 @@ public final class Permit implements ResponseBudget, AutoCloseable {
   /// @param requestBytes the size of the request, if it can be large
   /// @return null if the call is rejected, which is possible only at its first queue
   public @Nullable Queued maybeQueue(long requestBytes) {
-    isAdmitted = isAdmitted || memory.admits(sender());
+    isAdmitted = isAdmitted || memory.admits(connection.sender(share));
     if (!isAdmitted) {
       return null;
     }
@@ -90,11 +90,6 @@ public final class Permit implements ResponseBudget, AutoCloseable {
     isAdmitted = true;
   }
 
-  /// The authenticated tenant or user, else the address. A new connection does not change it.
-  Object sender() {
-    return (share.isProven() ? share : connection.unproven).owner();
-  }
-
   /// Work in a queue. Whoever takes it out closes this, once.
   public final class Queued implements Context.CancellationListener, AutoCloseable {
     private final long bytes;
@@ -109,7 +104,7 @@ public final class Permit implements ResponseBudget, AutoCloseable {
     @Override
     public void cancelled(Context call) {
       if (!hasEnded.getAndSet(true)) {
-        memory.abandon(sender(), bytes);
+        memory.abandon(connection.sender(share), bytes);
       }
     }
 
@@ -117,7 +112,7 @@ public final class Permit implements ResponseBudget, AutoCloseable {
     public void close() {
       context.removeListener(this);
       if (hasEnded.getAndSet(true)) {
-        memory.abandon(sender(), -bytes);
+        memory.abandon(connection.sender(share), -bytes);
       }
     }
   }

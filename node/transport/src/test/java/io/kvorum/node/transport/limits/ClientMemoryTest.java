@@ -158,6 +158,28 @@ final class ClientMemoryTest {
     assertThat(isAdmitted(new Client().of("flood").connection.permit())).isTrue();
   }
 
+  @Test
+  void overrunByCancelledWork_closesOnlyItsSender() {
+    Client flood = new Client().of("flood");
+    Client quiet = new Client().of("quiet");
+    try (var _ = flood.connection.permit().maybeQueue(2 * CAPACITY)) {
+      quiet.connection.keep(CAPACITY / 2);
+      flood.connection.keep(MEBIBYTE);
+      pass(Duration.ZERO);
+    }
+    assertThat(quiet.channel.isOpen()).isTrue();
+    assertThat(flood.channel.isOpen()).isFalse();
+  }
+
+  @Test
+  void smallCallsThatFillTheHeap_countAsAnOverrun() {
+    isHeapFull = true;
+    var flood = new Client();
+    flood.connection.keep(CAPACITY / 2);
+    pass(Duration.ZERO);
+    assertThat(flood.channel.isOpen()).isFalse();
+  }
+
   private static boolean isAdmitted(Permit permit) {
     try (var queued = permit.maybeQueue(0)) {
       return queued != null;
@@ -304,7 +326,7 @@ final class ClientMemoryTest {
         reader.sendInTurn(MEBIBYTE / 4);
       }
       if (random.nextInt(4) > 0) {
-        moves.put(reader, () -> reader.read(1 + reader.unread.size() / 20));
+        moves.put(reader, () -> reader.read(1 + reader.unread.size() / 8));
       }
       var writer = new Client();
       var upload = new Upload(writer.connection);

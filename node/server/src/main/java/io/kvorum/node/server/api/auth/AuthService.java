@@ -155,7 +155,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
     } else {
       call.runOn(
           passwords.hashing,
-          request.getSerializedSize(),
+          (long) Character.BYTES * request.getSerializedSize(),
           () ->
               admission.propose(
                   command.apply(passwords.rehash(password, currentHash)), credentials, call));

@@ -115,7 +115,7 @@ final class Logins {
 
     @Override
     protected int requestBytes() {
-      return request.getSerializedSize();
+      return Character.BYTES * request.getSerializedSize();
     }
 
     @Override

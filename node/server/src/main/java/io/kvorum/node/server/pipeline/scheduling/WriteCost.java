@@ -1,10 +1,10 @@
 package io.kvorum.node.server.pipeline.scheduling;
 
 import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Compare;
 import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Quota;
 import io.kvorum.node.core.kv.model.RangeQuery;
-import io.kvorum.node.core.kv.model.TxnWork;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.StoredVersion;
 
@@ -13,7 +13,7 @@ import io.kvorum.node.core.kv.store.StoredVersion;
 /// @param entryBytes the size of its log entry
 /// @param storedBytes what it adds to the store; 0 if it must not wait for space
 /// @param copies how many stored values it writes again. They may grow before it is applied
-/// @param scannedRows the keys that it reads or deletes
+/// @param scannedRows what it reads, compares or deletes
 public record WriteCost(Kind kind, int entryBytes, long storedBytes, int copies, long scannedRows) {
   private static final int SMALL_BYTES = 8 << 10;
 
@@ -21,6 +21,11 @@ public record WriteCost(Kind kind, int entryBytes, long storedBytes, int copies,
   private static final int CALL_BYTES = 2 << 10;
 
   private static final int ROW_BYTES = 32;
+
+  /// Stored values have any size. Reading one, or those of a range, counts as this many rows.
+  private static final int ROWS_PER_VALUE = 256;
+
+  private static final int ROWS_PER_RANGE = 4_096;
 
   /// The rows are an upper bound, so one scan must not fill a window.
   private static final int MAX_SCAN_BYTES = 4 << 20;
@@ -50,9 +55,7 @@ public record WriteCost(Kind kind, int entryBytes, long storedBytes, int copies,
   /// @param mayWait false to read only [ReadView#cached]
   public static WriteCost of(Command command, int entryBytes, ReadView view, boolean mayWait) {
     var sums = new Sums(view, mayWait);
-    if (command instanceof Command.Txn txn) {
-      TxnWork.forEach(txn, sums::add);
-    } else if (command instanceof Operation operation) {
+    if (command instanceof Operation operation) {
       sums.add(operation);
     }
     // A write puts a key at most once. Nested branches could otherwise save up many quotas.
@@ -89,8 +92,19 @@ public record WriteCost(Kind kind, int entryBytes, long storedBytes, int copies,
           copiedBytes += current == null ? 0 : current.valueLength();
         }
         case Command.DeleteRange delete -> add(RangeQuery.of(delete.key(), delete.rangeEnd()));
-        case RangeQuery read -> rows += view.maxRowsOf(read);
-        case Command.Put _, Command.Txn _ -> {}
+        case Command.Put put -> rows += put.previousWanted() ? ROWS_PER_VALUE : 0;
+        case RangeQuery read ->
+            rows +=
+                read.rangeEnd().isEmpty() ? ROWS_PER_VALUE : ROWS_PER_RANGE + view.maxRowsOf(read);
+        case Command.Txn txn -> {
+          for (Compare compare : txn.compares()) {
+            if (compare.target() == Compare.Target.VALUE || !compare.rangeEnd().isEmpty()) {
+              add(RangeQuery.of(compare.key(), compare.rangeEnd()));
+            }
+          }
+          txn.success().forEach(this::add);
+          txn.failure().forEach(this::add);
+        }
       }
     }
   }
