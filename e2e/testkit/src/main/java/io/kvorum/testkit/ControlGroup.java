@@ -2,12 +2,12 @@ package io.kvorum.testkit;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-/// A cgroup of version 1 or 2, which limits programs as a container does. Creating one needs root.
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 
+/// A cgroup of version 1 or 2, which limits programs as a container does. Creating one needs root.
 public record ControlGroup(String name) implements AutoCloseable {
   private static final Path MOUNT = Path.of("/sys/fs/cgroup");
 

@@ -4,11 +4,11 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-/// A program of `e2e/go` that answers lines with lines.
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 
+/// A program of `e2e/go` that answers lines with lines.
 public final class GoProgram implements AutoCloseable {
   /// The programs bound their own calls, so this only ends a load that crawls.
   private static final Duration BOUND = Duration.ofHours(2);

@@ -1,10 +1,10 @@
 package io.kvorum.bench.compare;
 
 import java.util.Collections;
-/// The options of `bench compare`, which apply to all systems.
 import java.util.List;
 import picocli.CommandLine.Option;
 
+/// The options of `bench compare`, which apply to all systems.
 public final class ComparisonOptions {
   @Option(
       names = "--cases",

@@ -9,7 +9,6 @@ import io.kvorum.bench.results.BenchMetric;
 import io.kvorum.bench.results.LoadResult;
 import io.kvorum.bench.results.ResultTable;
 import java.io.UncheckedIOException;
-/// One system in one scenario: its cluster, and what the cases do with it.
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -18,6 +17,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
+/// One system in one scenario: its cluster, and what the cases do with it.
 final class Contender {
   private final ComparisonRun run;
   private final int number;

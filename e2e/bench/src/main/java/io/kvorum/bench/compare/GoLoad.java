@@ -1,7 +1,6 @@
 package io.kvorum.bench.compare;
 
 import io.kvorum.bench.cluster.BenchCluster;
-/// A load from etcd's Go client that is connected, and waits for its beginning.
 import io.kvorum.bench.cluster.GoProgram;
 import io.kvorum.bench.results.LoadResult;
 import io.kvorum.node.client.ClientEndpoint;
@@ -11,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
+/// A load from etcd's Go client that is connected, and waits for its beginning.
 final class GoLoad implements AutoCloseable {
   private final GoProgram client;
 

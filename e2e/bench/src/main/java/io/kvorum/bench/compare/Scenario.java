@@ -1,11 +1,11 @@
 package io.kvorum.bench.compare;
 
 import java.util.List;
+import java.util.function.Consumer;
+
 /// Cases that share a cluster.
 ///
 /// @param setUp starts and fills that cluster
-import java.util.function.Consumer;
-
 record Scenario(Schedule schedule, int members, Consumer<Contender> setUp, List<Case> cases) {
 
   enum Schedule {

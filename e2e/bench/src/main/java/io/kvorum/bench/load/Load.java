@@ -7,12 +7,12 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
 /// A closed-loop load. Each client sends its next request when the previous one is answered, or
 // when it is due if the rate is limited. Everything runs on the connections' event loop.
-///
 /// With a limited rate, latency is measured from the time when a request was due. This avoids
 // coordinated omission: a stalled server is charged for the requests that it delayed.
-import org.jspecify.annotations.Nullable;
 
 public final class Load {
   /// The requests of a load.

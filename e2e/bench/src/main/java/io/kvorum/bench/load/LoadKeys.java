@@ -1,11 +1,6 @@
 package io.kvorum.bench.load;
 
 import com.google.protobuf.ByteString;
-/// The keys of a load: numbers in a key space, zero-padded to a fixed size.
-///
-/// @param size the key size in bytes
-/// @param space the number of keys
-/// @param sequential whether keys are chosen in order instead of at random
 import io.grpc.Channel;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
@@ -14,6 +9,11 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 
+/// The keys of a load: numbers in a key space, zero-padded to a fixed size.
+///
+/// @param size the key size in bytes
+/// @param space the number of keys
+/// @param sequential whether keys are chosen in order instead of at random
 public record LoadKeys(int size, long space, boolean sequential) {
 
   private static final int MAX_SIZE = 1024;

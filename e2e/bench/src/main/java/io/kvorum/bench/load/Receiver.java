@@ -1,9 +1,9 @@
 package io.kvorum.bench.load;
 
 import io.grpc.stub.StreamObserver;
-/// Passes on the responses of a call, and its failure.
 import java.util.function.Consumer;
 
+/// Passes on the responses of a call, and its failure.
 public record Receiver<T>(Consumer<T> responses, Consumer<Throwable> failures)
     implements StreamObserver<T> {
   @Override

@@ -6,7 +6,6 @@ import io.kvorum.node.proto.etcd.WatchCreateRequest;
 import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
-/// Watches keys and writes them. Each value begins with the time at which its put was sent.
 import io.kvorum.node.proto.mvcc.Event;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -14,6 +13,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
+/// Watches keys and writes them. Each value begins with the time at which its put was sent.
 public final class WatchLoad {
   /// Missing answers count as lost after this long without any.
   private static final long STALL_SECONDS = 60;

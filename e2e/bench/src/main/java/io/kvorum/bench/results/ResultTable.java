@@ -1,8 +1,6 @@
 package io.kvorum.bench.results;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
-/// The figures of all cases, systems and rounds. It shows the median of the rounds, half their
-// range, and the ratio to the first system.
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
@@ -12,6 +10,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+
+/// The figures of all cases, systems and rounds. It shows the median of the rounds, half their
+// range, and the ratio to the first system.
 
 public final class ResultTable {
   private final List<String> systems;
