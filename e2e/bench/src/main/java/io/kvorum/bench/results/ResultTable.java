@@ -12,7 +12,7 @@ import java.util.Locale;
 import java.util.Map;
 
 /// The figures of all cases, systems and rounds. It shows the median of the rounds, half their
-// range, and the ratio to the first system.
+/// range, and the ratio to the first system.
 
 public final class ResultTable {
   private final List<String> systems;
