@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /// What clients get while members start, die and restart.
-
 final class RestartCases {
   private RestartCases() {}
 

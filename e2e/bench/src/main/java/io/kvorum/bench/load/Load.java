@@ -10,10 +10,10 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// A closed-loop load. Each client sends its next request when the previous one is answered, or
-/// when it is due if the rate is limited. Everything runs on the connections' event loop. With a
-/// limited rate, latency is measured from the time when a request was due. This avoids coordinated
-/// omission: a stalled server is charged for the requests that it delayed.
-
+/// when it is due if the rate is limited. Everything runs on the connections' event loop.
+///
+/// With a limited rate, latency is measured from the time when a request was due. This avoids
+/// coordinated omission: a stalled server is charged for the requests that it delayed.
 public final class Load {
   /// The requests of a load.
   public interface Requests {

@@ -3,7 +3,6 @@ package io.kvorum.bench.load;
 import java.util.concurrent.TimeUnit;
 
 /// Says on standard error what a long run is doing.
-
 public final class Progress {
   private static final long BEGUN = System.nanoTime();
 

@@ -6,7 +6,6 @@ import java.util.Map;
 ///
 /// @param answered the requests that succeeded, or the events of a load with watchers
 /// @param errors the count of each error
-
 public record LoadResult(
     double seconds, long answered, double p50Millis, double p99Millis, Map<String, Long> errors) {
 

@@ -13,7 +13,6 @@ import java.util.Map;
 
 /// The figures of all cases, systems and rounds. It shows the median of the rounds, half their
 /// range, and the ratio to the first system.
-
 public final class ResultTable {
   private final List<String> systems;
   private final List<String> versions;
