@@ -247,7 +247,7 @@ final class ClientMemoryTest {
     pass(Duration.ofHours(1));
     assertThat(stalled.channel.isOpen()).isTrue();
 
-    reading.read(8);
+    reading.read(16);
     new Client().ask("waiter", 4 * MEBIBYTE);
     pass(Duration.ofSeconds(1));
 
