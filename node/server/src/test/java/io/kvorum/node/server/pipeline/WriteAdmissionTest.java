@@ -11,6 +11,7 @@ import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Compare;
+import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
@@ -191,6 +192,18 @@ final class WriteAdmissionTest {
       propose(new Command.Txn(List.of(all, all, all, all), List.of((Command.Put) PUT), List.of()));
     }
     assertThat(proposed).hasSizeBetween(1, 50);
+  }
+
+  @Test
+  void hundredsOfLocks_enterTheLogAtOnce() {
+    RangeQuery owner =
+        RangeQuery.of(Bytes.utf8("a"), Bytes.utf8("z"))
+            .withLimit(1)
+            .withSort(RangeQuery.SortOrder.ASCEND, RangeQuery.SortTarget.CREATE);
+    for (int i = 0; i < 200; i++) {
+      propose(new Command.Txn(List.of(), List.of((Command.Put) PUT, owner), List.of(owner)));
+    }
+    assertThat(proposed).hasSize(200);
   }
 
   @Test

@@ -376,21 +376,25 @@ public final class ClientMemory {
   }
 
   /// Closes stalled connections, the largest first, while the work of others waits. They may keep a
-  /// quarter of the room, if that work fits beside them.
+  /// quarter of the room, if that work fits beside them. Those that still move get until
+  /// [#MAX_PARKED].
   private void closeStalled() {
-    long wanted =
+    List<Permit> others =
         waiting.stream()
-            .takeWhile(each -> now() - each.sinceNanos() >= Protection.NOTICEABLE_WAIT.toNanos())
             .filter(each -> !each.connection.isStalled() && !hasItsShare(each.connection))
-            .mapToLong(Permit::wanted)
-            .max()
-            .orElse(0);
-    if (wanted == 0) {
+            .toList();
+    if (others.isEmpty()) {
       return;
     }
+    boolean isUrgent = now() - others.getFirst().sinceNanos() >= MAX_PARKED.toNanos();
+    long wanted = others.stream().mapToLong(Permit::wanted).max().orElseThrow();
     List<ConnectionMemory> stalled =
         connections.stream()
-            .filter(ConnectionMemory::isStalled)
+            .filter(each ->
+                each.isStalled()
+                    && (isUrgent
+                        || each.hasStopped(
+                            ConnectionMemory.STALL_TICKS * ConnectionMemory.TICK_MILLIS)))
             .sorted(Comparator.comparingLong(ConnectionMemory::blocked).reversed())
             .toList();
     long room = room();

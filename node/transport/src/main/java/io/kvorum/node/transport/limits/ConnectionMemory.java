@@ -52,7 +52,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
 
   /// After this time it is stalled. A shorter pause may be its garbage collector, or lost packets.
   /// A faster client frees its memory before [ClientMemory#MAX_WAIT] is over for others.
-  private static final int STALL_TICKS = 100;
+  static final int STALL_TICKS = 100;
 
   private static final long RETRY_MILLIS = 10;
   private static final long KEPT_BYTES_PER_MILLI = 64 << 10;
@@ -190,13 +190,14 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return ticks >= STALL_TICKS;
   }
 
-  /// Whether the client has stopped reading for this long, as opposed to reading slowly. The kernel
-  /// sends only while the client's TCP and HTTP/2 windows let it. Thread-safe.
+  /// Whether the client has stopped for this long, as opposed to being slow. The kernel sends only
+  /// while the client's TCP and HTTP/2 windows let it. Thread-safe.
   public boolean hasStopped(long millis) {
     try {
       return (isStalled() || ticks * TICK_MILLIS >= millis)
           && !(channel instanceof EpollSocketChannel socket
-              && socket.tcpInfo().lastDataSent() < millis);
+              && (isUploading ? socket.tcpInfo().lastDataRecv() : socket.tcpInfo().lastDataSent())
+                  < millis);
     } catch (ChannelException _) {
       // The socket is closed.
       return true;

@@ -22,10 +22,10 @@ public record WriteCost(Kind kind, int entryBytes, long storedBytes, int copies,
 
   private static final int ROW_BYTES = 32;
 
-  /// Stored values have any size. Reading one, or those of a range, counts as this many rows.
+  /// Stored values have any size. Reading one counts as this many rows.
   private static final int ROWS_PER_VALUE = 256;
 
-  private static final int ROWS_PER_RANGE = 4_096;
+  private static final int VALUES_PER_RANGE = 16;
 
   /// The rows are an upper bound, so one scan must not fill a window.
   private static final int MAX_SCAN_BYTES = 4 << 20;
@@ -93,9 +93,11 @@ public record WriteCost(Kind kind, int entryBytes, long storedBytes, int copies,
         }
         case Command.DeleteRange delete -> add(RangeQuery.of(delete.key(), delete.rangeEnd()));
         case Command.Put put -> rows += put.previousWanted() ? ROWS_PER_VALUE : 0;
-        case RangeQuery read ->
-            rows +=
-                read.rangeEnd().isEmpty() ? ROWS_PER_VALUE : ROWS_PER_RANGE + view.maxRowsOf(read);
+        case RangeQuery read -> {
+          boolean isLimited = read.limit() > 0 && read.sortTarget() != RangeQuery.SortTarget.VALUE;
+          long values = isLimited ? Math.min(read.limit(), VALUES_PER_RANGE) : VALUES_PER_RANGE;
+          rows += view.maxRowsOf(read) + ROWS_PER_VALUE * (read.rangeEnd().isEmpty() ? 1 : values);
+        }
         case Command.Txn txn -> {
           for (Compare compare : txn.compares()) {
             if (compare.target() == Compare.Target.VALUE || !compare.rangeEnd().isEmpty()) {
