@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.opentest4j.TestAbortedException;
 
 /// One system in one scenario: its cluster, and what the cases do with it.
 final class Contender {
@@ -49,6 +50,7 @@ final class Contender {
     } catch (IllegalStateException
         | StatusRuntimeException
         | UncheckedIOException
+        | TestAbortedException
         | AssertionError e) {
       Progress.say("failed: " + e.getMessage());
       results.addFailure(title + ": " + e.getMessage());

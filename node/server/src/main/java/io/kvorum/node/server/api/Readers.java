@@ -5,6 +5,7 @@ import io.kvorum.node.transport.limits.FairQueue;
 import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.limits.Share;
 import io.kvorum.node.transport.port.LoopRounds;
+import java.util.ArrayDeque;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -38,7 +39,7 @@ public final class Readers implements AutoCloseable {
     spare = new Pool(name + "spare-", 1);
   }
 
-  /// Queues a read.
+  /// Queues a read. It runs even if its call is cancelled, and must then end at once.
   ///
   /// @return false if the permit rejects it, or after [#close]
   public boolean offer(Permit permit, long requestBytes, Runnable work) {
@@ -59,6 +60,9 @@ public final class Readers implements AutoCloseable {
   private final class Pool {
     final ThreadPoolExecutor threads;
     private final FairQueue<Read> queue = new FairQueue<>(_ -> 1);
+
+    /// These go first, because they only free what they hold.
+    private final ArrayDeque<Read> cancelled = new ArrayDeque<>();
 
     /// The waiting and running reads, by [Share#group].
     private final Amounts open = new Amounts();
@@ -83,13 +87,22 @@ public final class Readers implements AutoCloseable {
     synchronized void add(Read read) {
       open.add(read.share().group(), 1);
       queue.add(read.share(), read);
+      read.queued().onCancel(() -> hasten(read));
       threads.execute(this::readNext);
+    }
+
+    private synchronized void hasten(Read read) {
+      if (queue.cancel(read.share(), read)) {
+        cancelled.add(read);
+      }
     }
 
     private void readNext() {
       Read read;
+      boolean isCancelled;
       synchronized (this) {
-        read = queue.remove();
+        isCancelled = !cancelled.isEmpty();
+        read = isCancelled ? cancelled.remove() : queue.remove();
       }
       long began = nanos.getAsLong();
       long cpuAtStart = cpuNanos.getAsLong();
@@ -99,7 +112,9 @@ public final class Readers implements AutoCloseable {
         long limit = MAX_TIME_PER_CPU * (cpuNanos.getAsLong() - cpuAtStart);
         synchronized (this) {
           open.add(read.share().group(), -1);
-          queue.spent(read.share(), Math.min(nanos.getAsLong() - began, limit));
+          if (!isCancelled) {
+            queue.spent(read.share(), Math.min(nanos.getAsLong() - began, limit));
+          }
         }
       }
     }

@@ -2,11 +2,14 @@ package io.kvorum.node.server.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Context;
 import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.ConnectionMemory;
 import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.limits.Share;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -25,6 +28,26 @@ final class ReadersTest {
       assertThat(served.await(2, TimeUnit.MINUTES)).isTrue();
     } finally {
       end.complete(true);
+    }
+  }
+
+  @Test
+  void cancelledRead_doesNotWaitBehindOpenOnes() throws InterruptedException {
+    var turns = new Semaphore(0);
+    var freed = new CountDownLatch(1);
+    try (var readers = new Readers("reader-", 1)) {
+      offer(readers, "own", turns::acquireUninterruptibly);
+      offer(readers, "own", turns::acquireUninterruptibly);
+      try (var call =
+          Context.current()
+              .withValue(ConnectionMemory.OF_CALL, memory.current())
+              .withCancellation()) {
+        call.run(() -> offer(readers, "own", freed::countDown));
+      }
+      turns.release();
+      assertThat(freed.await(2, TimeUnit.MINUTES)).isTrue();
+    } finally {
+      turns.release(2);
     }
   }
 

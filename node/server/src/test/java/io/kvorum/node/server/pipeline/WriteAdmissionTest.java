@@ -189,9 +189,9 @@ final class WriteAdmissionTest {
             Bytes.EMPTY);
     admission.tick(Allowance.UNLIMITED, 0, false);
     for (int i = 0; i < 200; i++) {
-      propose(new Command.Txn(List.of(all, all, all, all), List.of((Command.Put) PUT), List.of()));
+      propose(new Command.Txn(List.of(all), List.of((Command.Put) PUT), List.of()));
     }
-    assertThat(proposed).hasSizeBetween(1, 50);
+    assertThat(proposed).hasSizeBetween(1, 6);
   }
 
   @Test

@@ -109,11 +109,13 @@ public final class FairQueue<T> {
     return first.getKey();
   }
 
-  /// Removes an item without counting it.
-  public void cancel(Share share, T item) {
-    if (lane(share).content.remove(item) != null) {
+  /// Removes an item without counting it, and returns whether it was queued.
+  public boolean cancel(Share share, T item) {
+    boolean wasQueued = lane(share).content.remove(item) != null;
+    if (wasQueued) {
       lineUp(share, -1);
     }
+    return wasQueued;
   }
 
   /// Reports what an item has turned out to cost. The next ones are taken to cost the same.

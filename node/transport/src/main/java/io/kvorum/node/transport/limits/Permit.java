@@ -97,14 +97,22 @@ public final class Permit implements ResponseBudget, AutoCloseable {
     /// Set by the cancellation or the close, whichever comes first.
     private final AtomicBoolean hasEnded = new AtomicBoolean();
 
+    private volatile Runnable onCancel = () -> {};
+
     private Queued(long bytes) {
       this.bytes = bytes;
+    }
+
+    /// Sets what runs if the call is cancelled from now on.
+    public void onCancel(Runnable action) {
+      onCancel = action;
     }
 
     @Override
     public void cancelled(Context call) {
       if (!hasEnded.getAndSet(true)) {
         memory.abandon(connection.sender(share), bytes);
+        onCancel.run();
       }
     }
 

@@ -94,13 +94,17 @@ public record WriteCost(Kind kind, int entryBytes, long storedBytes, int copies,
         case Command.DeleteRange delete -> add(RangeQuery.of(delete.key(), delete.rangeEnd()));
         case Command.Put put -> rows += put.previousWanted() ? ROWS_PER_VALUE : 0;
         case RangeQuery read -> {
-          boolean isLimited = read.limit() > 0 && read.sortTarget() != RangeQuery.SortTarget.VALUE;
+          boolean isLimited = read.limit() > 0 && read.target() != RangeQuery.SortTarget.VALUE;
           long values = isLimited ? Math.min(read.limit(), VALUES_PER_RANGE) : VALUES_PER_RANGE;
           rows += view.maxRowsOf(read) + ROWS_PER_VALUE * (read.rangeEnd().isEmpty() ? 1 : values);
         }
         case Command.Txn txn -> {
           for (Compare compare : txn.compares()) {
-            if (compare.target() == Compare.Target.VALUE || !compare.rangeEnd().isEmpty()) {
+            boolean readsValues = compare.target() == Compare.Target.VALUE;
+            if (readsValues && !compare.rangeEnd().isEmpty()) {
+              // No response bounds what this reads.
+              rows += MAX_SCAN_BYTES / ROW_BYTES;
+            } else if (readsValues || !compare.rangeEnd().isEmpty()) {
               add(RangeQuery.of(compare.key(), compare.rangeEnd()));
             }
           }
