@@ -11,6 +11,7 @@ import io.fabric8.mockwebserver.http.WebSocket;
 import io.fabric8.mockwebserver.http.WebSocketListener;
 import io.vertx.core.Vertx;
 import java.util.HashMap;
+import java.util.Objects;
 
 /// A running mock API server that stores objects, for tests that watch them.
 ///
@@ -36,7 +37,8 @@ public final class CrudServer extends KubernetesMockServer implements AutoClosea
           new WebSocketListener() {
             @Override
             public void onOpen(WebSocket socket, Response opened) {
-              watch.onOpen(new OnEventLoop(socket, Vertx.currentContext()), opened);
+              var loop = Objects.requireNonNull(Vertx.currentContext());
+              watch.onOpen(new OnEventLoop(socket, loop), opened);
             }
 
             @Override

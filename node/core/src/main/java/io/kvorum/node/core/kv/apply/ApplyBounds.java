@@ -1,7 +1,6 @@
 package io.kvorum.node.core.kv.apply;
 
 import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.kv.store.RecentVersions;
 import io.kvorum.node.core.kv.store.Rows;
 
 /// Memory limits for applying a batch. A single delete may change more than fits in the heap. The
