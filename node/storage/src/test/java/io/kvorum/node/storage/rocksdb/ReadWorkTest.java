@@ -18,7 +18,9 @@ import io.kvorum.node.core.kv.read.KeyValueFormat;
 import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.RangeScan;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.Rows;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -53,9 +55,21 @@ final class ReadWorkTest {
   /// @param lookups the reads of single rows
   private record Work(long bytes, long rows, long lookups) {}
 
+  /// Replaces the count of the store, which depends on a clock.
+  private long slowReads;
+
   ReadWorkTest(@TempDir Path directory) {
     store = RocksStore.open(directory, StoreSettings.DEFAULT, _ -> {});
-    kv = KvStateMachine.open(store);
+    kv =
+        KvStateMachine.open(
+            (KvStore)
+                Proxy.newProxyInstance(
+                    KvStore.class.getClassLoader(),
+                    new Class<?>[] {KvStore.class},
+                    (_, method, arguments) ->
+                        method.getName().equals("slowReads")
+                            ? slowReads
+                            : method.invoke(store, arguments)));
   }
 
   @AfterEach
@@ -228,6 +242,7 @@ final class ReadWorkTest {
   void updatesThatWereReadAhead_lookUpNothing() {
     putAll(100, 4_000);
     store.flush();
+    slowReads = 10;
     putAll(1, 4_000);
     List<Committed> updates = expectUpdates();
 
@@ -239,8 +254,10 @@ final class ReadWorkTest {
   }
 
   @Test
-  void readingAhead_endsWhileNoFileIsRead() {
+  void readingAhead_endsWhileNoReadIsSlow() {
+    slowReads = 1_000;
     putAll(100, 4_000);
+    store.flush();
     for (int round = 0; round < 50; round++) {
       List<Committed> updates = expectUpdates();
       while (kv.readAhead().waiting() > 0) {
