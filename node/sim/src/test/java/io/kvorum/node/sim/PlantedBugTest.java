@@ -42,7 +42,7 @@ class PlantedBugTest {
       case APPLIED_INDEX_AHEAD_OF_DATA -> 1;
       case READS_WITHOUT_ROUND -> 16;
       case READS_BEFORE_APPLIED -> 1;
-      case CUTS_LOG_AHEAD_OF_STATE -> 4;
+      case CUTS_LOG_AHEAD_OF_STATE -> 5;
       case LEAVES_SNAPSHOT_VOLATILE -> 14;
       case INSTALLS_WITHOUT_MARK -> 1;
       case FOLLOWERS_SKIP_MEMBERSHIP -> 1;

@@ -64,6 +64,8 @@ public final class WriteAdmission {
 
   /// Decides whether the store has room for a command.
   public interface Space {
+    long quotaBytes();
+
     @Nullable ApiError rejection(Command command);
 
     /// The same for a write that counts this much against the quota.
@@ -115,7 +117,9 @@ public final class WriteAdmission {
     this.maxRequestBytes = maxRequestBytes;
     this.space = space;
     this.standby = standby;
-    scheduler = new WriteScheduler<>(HeapBudget.OF_PROCESS.raftBytes());
+    // The quota does not count writes in flight, so they may exceed it by their windows.
+    scheduler =
+        new WriteScheduler<>(Math.min(HeapBudget.OF_PROCESS.raftBytes(), space.quotaBytes() / 2));
   }
 
   /// Proposes the command for the current call, or rejects it.

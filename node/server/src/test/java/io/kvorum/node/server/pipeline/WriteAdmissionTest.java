@@ -62,6 +62,11 @@ final class WriteAdmissionTest {
 
   static final class AmpleSpace implements WriteAdmission.Space {
     @Override
+    public long quotaBytes() {
+      return Long.MAX_VALUE;
+    }
+
+    @Override
     public boolean mustCharge(Command command) {
       return false;
     }

@@ -116,7 +116,7 @@ public final class WriteScheduler<T> {
     WAITS_FOR_SPACE
   }
 
-  /// @param maxBytes the entries that Raft has room for
+  /// @param maxBytes the limit for all writes in flight
   public WriteScheduler(long maxBytes) {
     this.maxBytes = Math.min(maxBytes, MAX_BYTES_IN_FLIGHT);
   }

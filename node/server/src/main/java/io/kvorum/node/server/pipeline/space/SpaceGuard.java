@@ -121,6 +121,11 @@ public final class SpaceGuard implements WriteAdmission.Space {
   }
 
   @Override
+  public long quotaBytes() {
+    return quotaBytes;
+  }
+
+  @Override
   public @Nullable ApiError rejection(Command command) {
     if (command instanceof V2Command change && !hasSpaceFor(change)) {
       return ApiError.NO_SPACE;
