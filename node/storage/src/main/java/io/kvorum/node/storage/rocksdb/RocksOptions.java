@@ -52,6 +52,10 @@ final class RocksOptions implements AutoCloseable {
   /// longest key, so that such keys can share their prefix.
   private static final int LONG_KEYS_BLOCK_BYTES = KeyValue.MAX_KEY_BYTES * 5 / 2;
 
+  /// A lookup decodes up to this many entries of an index. With 1, long keys would share no prefix,
+  /// and their deletion would exceed the disk budget.
+  private static final int INDEX_RESTART_INTERVAL = 4;
+
   /// A shard of the cache holds several of the largest values, or each would evict all else.
   private static final long MIN_SHARD_BYTES = 8 << 20;
 
@@ -154,13 +158,15 @@ final class RocksOptions implements AutoCloseable {
   }
 
   /// An index holds the common prefix of neighboring keys, so with long keys it can be as large as
-  /// the data. A partition has room for several entries, and the cache may evict all of it.
+  /// the data. Its entries share their prefixes, a partition has room for several, and the cache
+  /// may evict all of it.
   private static void fitLongKeys(ColumnFamilyOptions family, StoreSettings settings) {
     family.setTargetFileSizeBase(
         Math.min(family.targetFileSizeBase(), settings.blockCacheBytes() / FILES_PER_CACHE));
     var table = (BlockBasedTableConfig) family.tableFormatConfig();
     family.setTableFormatConfig(
         table
+            .setIndexBlockRestartInterval(INDEX_RESTART_INTERVAL)
             .setMetadataBlockSize(LONG_KEYS_BLOCK_BYTES)
             .setPinTopLevelIndexAndFilter(false)
             .setPinL0FilterAndIndexBlocksInCache(false));

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.node.core.disk.DiskBudget.Disk;
 import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.WouldWaitException;
@@ -146,6 +147,27 @@ final class RocksStoreTest {
       Await.until("the old file is gone", Duration.ofMinutes(1), () -> tableFiles() == files);
     }
     store.close();
+  }
+
+  @Test
+  void theLongestKeysShareTheirPrefixInTheIndex(@TempDir Path own) {
+    var prefix = new byte[KeyValue.MAX_KEY_BYTES];
+    new SplittableRandom(1).nextBytes(prefix);
+    RocksStore similar = RocksStore.open(own, StoreSettings.DEFAULT, _ -> {});
+    try {
+      KvStore.Batch batch = similar.newBatch();
+      for (int i = 0; i < 200; i++) {
+        byte[] key = prefix.clone();
+        key[key.length - 1] = (byte) i;
+        batch.put(Space.LIVE, key, new byte[1]);
+        batch.put(Space.LEASE_KEYS, key, new byte[0]);
+      }
+      similar.write(batch);
+      similar.defragment();
+      assertThat(similar.bytesOnDisk()).isLessThan(300L * prefix.length);
+    } finally {
+      similar.close();
+    }
   }
 
   @Test
