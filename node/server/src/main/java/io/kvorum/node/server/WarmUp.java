@@ -267,7 +267,7 @@ final class WarmUp implements AutoCloseable {
         .build();
   }
 
-  /// Makes the calls of kube-apiserver and of a lock, on keys that a watch follows.
+  /// Makes the usual calls of kube-apiserver, on keys that a watch follows.
   private void load(ManagedChannel channel, String prefix) {
     var watch =
         WatchCreateRequest.newBuilder()
