@@ -9,18 +9,17 @@ import java.util.TreeMap;
 /// Sends Raft's messages, but holds back a busy leader's [Message.Commit]. The next append carries
 /// the commit index anyway, which saves the follower a message and a wake-up.
 ///
-/// This only delays or drops messages, as a network may. A follower whose own clients wait for
-/// commits gets each one at once.
+/// This only delays or drops messages, as a network may. A commit that a client of the follower
+/// waits for is sent at once.
 final class HeldCommits {
 
   private final PeerSender outbox;
   private final int busyAppends;
   private final TreeMap<MemberId, Message.Commit> held = new TreeMap<>();
 
-  /// For each follower that has forwarded a request lately, the tick in which it did.
-  private final Map<MemberId, Long> lastRequests = new HashMap<>();
+  /// For each follower, the highest index that its clients wait for, until it is told of it.
+  private final Map<MemberId, Long> awaited = new HashMap<>();
 
-  private long tick;
   private int appendsInTick;
   private boolean busy;
 
@@ -31,40 +30,39 @@ final class HeldCommits {
   }
 
   void tick() {
-    tick++;
     busy = appendsInTick >= busyAppends;
     appendsInTick = 0;
-    lastRequests.values().removeIf(last -> last < tick - 1);
   }
 
-  /// A client of this follower waits for a commit.
-  void requestFrom(MemberId follower) {
-    lastRequests.put(follower, tick);
-    release(follower);
+  /// Records that a client of the follower waits for the commit of this index.
+  void await(MemberId follower, long index) {
+    awaited.merge(follower, index, Math::max);
   }
 
   /// Sends a message, after the commit that is held for the same member.
   ///
   /// @param mayHold false if followers must hear of a commit at once
   void send(MemberId to, Message message, boolean mayHold) {
-    if (message instanceof Message.Commit commit
-        && mayHold
-        && busy
-        && !lastRequests.containsKey(to)) {
-      held.put(to, commit);
-      return;
-    }
-    if (message instanceof Message.Append append) {
+    if (message instanceof Message.Commit commit) {
+      if (mayHold && busy && !awaited.containsKey(to)) {
+        held.put(to, commit);
+        return;
+      }
+      supersede(to, commit.commit());
+    } else if (message instanceof Message.Append append) {
       appendsInTick++;
-      held.computeIfPresent(to, (_, commit) -> carries(append, commit) ? null : commit);
+      supersede(to, Math.min(append.commit(), append.previous().index() + append.entries().size()));
+    } else if (message instanceof Message.ReadIndexReply read) {
+      await(to, read.index());
     }
     release(to);
     outbox.send(to, new PeerMessage.Consensus(message));
   }
 
-  private static boolean carries(Message.Append append, Message.Commit commit) {
-    long last = append.previous().index() + append.entries().size();
-    return Math.min(append.commit(), last) >= commit.commit();
+  /// Forgets what a message with this commit index makes needless.
+  private void supersede(MemberId to, long index) {
+    held.computeIfPresent(to, (_, commit) -> commit.commit() <= index ? null : commit);
+    awaited.computeIfPresent(to, (_, wanted) -> wanted <= index ? null : wanted);
   }
 
   boolean isEmpty() {

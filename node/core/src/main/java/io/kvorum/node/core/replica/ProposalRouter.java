@@ -57,9 +57,9 @@ final class ProposalRouter {
   }
 
   /// Proposes or forwards what is queued, as far as that is possible now.
-  void proposeWaiting(Leadership leadership, Cluster cluster) {
+  void proposeWaiting(Leadership leadership, Cluster cluster, HeldCommits commits) {
     if (raft.isLeader()) {
-      proposeCommands();
+      proposeCommands(commits);
       proposeChanges(cluster);
     } else {
       returnForwarded(proposals.commands());
@@ -73,7 +73,7 @@ final class ProposalRouter {
     }
   }
 
-  private void proposeCommands() {
+  private void proposeCommands(HeldCommits commits) {
     ArrayDeque<Waiting> queue = proposals.commands();
     while (!queue.isEmpty()) {
       var batch = new ArrayList<Waiting>();
@@ -81,11 +81,16 @@ final class ProposalRouter {
       if (commands.isEmpty()) {
         return;
       }
-      if (!(raft.propose(commands) instanceof ProposeOutcome.Accepted)) {
+      if (!(raft.propose(commands) instanceof ProposeOutcome.Accepted accepted)) {
         batch.reversed().forEach(queue::addFirst);
         return;
       }
-      batch.forEach(waiting -> waiting.proposed(raft.term(), 0));
+      for (Waiting waiting : batch) {
+        waiting.proposed(raft.term(), 0);
+        if (waiting.origin instanceof Origin.Peer peer) {
+          commits.await(peer.from(), accepted.last());
+        }
+      }
     }
   }
 

@@ -239,10 +239,6 @@ public final class Replica {
             ? message instanceof PeerMessage.Consensus(Message.HeartbeatReply _)
             : message instanceof PeerMessage.Consensus(Message.Heartbeat _)
                 && from.equals(leadership.leader());
-    if (message instanceof PeerMessage.Forward
-        || message instanceof PeerMessage.Consensus(Message.ReadIndexRequest _)) {
-      commits.requestFrom(from);
-    }
     switch (message) {
       case PeerMessage.Consensus(Message.InstallSnapshot(long term, Snapshot snapshot)) ->
           offered(new SnapshotOffer(from, term, snapshot));
@@ -560,7 +556,7 @@ public final class Replica {
     }
     hasPendingWork = false;
     if (!proposals.isIdle()) {
-      router.proposeWaiting(leadership, cluster);
+      router.proposeWaiting(leadership, cluster, commits);
     }
     if (reads.wantsRound()) {
       startReadRound();

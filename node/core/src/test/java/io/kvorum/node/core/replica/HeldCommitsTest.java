@@ -55,16 +55,25 @@ final class HeldCommitsTest implements PeerSender {
   }
 
   @Test
-  void followerWithClients_hearsAtOnce_untilTheyAreGone() {
+  void followerWithAWrite_hearsAtOnce_untilThatIsCommitted() {
+    commits.await(FOLLOWER, 6);
+
+    for (int index = 5; index <= 7; index++) {
+      commits.send(FOLLOWER, new Message.Commit(1, index), true);
+    }
+
+    assertThat(sent).containsExactly(COMMIT, new Message.Commit(1, 6));
+  }
+
+  @Test
+  void followerWithARead_hearsOfItsIndexAtOnce() {
+    var read = new Message.ReadIndexReply(1, 1, 6);
+
     commits.send(FOLLOWER, COMMIT, true);
-    commits.requestFrom(FOLLOWER);
-    assertThat(sent).containsExactly(COMMIT);
-    passABusyTick();
-    commits.send(FOLLOWER, COMMIT, true);
-    assertThat(sent).containsExactly(COMMIT);
-    passABusyTick();
-    commits.send(FOLLOWER, COMMIT, true);
-    assertThat(sent).isEmpty();
+    commits.send(FOLLOWER, read, true);
+    commits.send(FOLLOWER, new Message.Commit(1, 6), true);
+
+    assertThat(sent).containsExactly(COMMIT, read, new Message.Commit(1, 6));
   }
 
   @Test
