@@ -102,9 +102,12 @@ short_run() {
   wait
 }
 
-# Runs `short_run`, then load on the leader and the follower until the compilers have profiled the hot code.
+# Runs the load of Kubernetes, which needs an empty store, and `short_run`.
+# Then it puts load on the leader and the follower until the compilers have profiled the hot code.
 long_run() {
   local leader
+  lead 1
+  generate 1 kubernetes --nodes 300 --warm-up 0 --duration 10
   short_run
   for leader in 1 2; do
     lead $leader
@@ -139,12 +142,16 @@ lead() {
     && ask $((3 - $1)) v3/maintenance/transfer-leadership "{\"targetID\":${BASH_REMATCH[1]}}"
 }
 
-# Runs one load generator against member $1, on as many keys as the variable `keys` says.
+# Runs the load generator $2 against member $1.
+generate() {
+  local pair=$directory/data$1/fixtures/client
+  (run "$tools" bench -XX:TieredStopAtLevel=1 -- "${@:2}" --cert "$pair/cert.pem" --key "$pair/key.pem" \
+    --endpoints "https://$net.$1:2379" --insecure-skip-tls-verify)
+}
+
+# Runs one of the simple generators, on as many keys as the variable `keys` says.
 load() {
-  local member=$1 kind=$2 pair=$directory/data$1/fixtures/client
-  shift 2
-  (run "$tools" bench -XX:TieredStopAtLevel=1 -- "$kind" --cert "$pair/cert.pem" --key "$pair/key.pem" \
-    --key-space-size "${keys:-10000}" --val-size 256 --endpoints "https://$net.$member:2379" --insecure-skip-tls-verify "$@")
+  generate "$@" --key-space-size "${keys:-10000}" --val-size 256
 }
 
 # Creates the cache of the program $2 in the directory $1: the operator or the plugin. Only images and releases get one.
