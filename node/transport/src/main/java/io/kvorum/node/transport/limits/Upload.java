@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A request that arrives slowly yields its permit, and only what has come is counted. It needs a
 /// new one before it is parsed.
+///
+/// The call's work has another [Permit]. That gives back all it has when it waits, while the
+/// request stays in memory.
 public final class Upload {
   /// A request is in memory as it was received, parsed, proposed and applied.
   public static final int COPIES = 4;
