@@ -24,7 +24,9 @@ final class Waits {
 
   void tick(long now, long committed, long applied) {
     nowMillis = now;
-    if (unapplied.size() < MAX_INDEXES && unapplied.ceilingKey(committed) == null) {
+    if (committed > applied
+        && unapplied.size() < MAX_INDEXES
+        && unapplied.ceilingKey(committed) == null) {
       unapplied.put(committed, now);
     }
     unapplied.headMap(applied, true).clear();

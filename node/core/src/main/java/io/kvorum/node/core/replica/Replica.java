@@ -82,6 +82,10 @@ public final class Replica {
   private @Nullable SnapshotOffer fetching;
   private @Nullable Snapshot fetched;
   private boolean upgradeInProgress;
+
+  /// False once [#cluster] and [#featureLevel] are known to need no upgrade.
+  private boolean mayNeedUpgrade = true;
+
   private boolean removed;
   private Verdict verdict = Verdict.HEALTHY;
 
@@ -324,6 +328,7 @@ public final class Replica {
     }
     cluster = report.cluster();
     featureLevel = report.featureLevel();
+    mayNeedUpgrade = true;
     applied(report.index());
     events.clusterChanged(cluster);
     maybeUpgradeVersions();
@@ -504,14 +509,16 @@ public final class Replica {
   }
 
   private void maybeUpgradeVersions() {
-    if (upgradeInProgress || !raft.isLeader()) {
+    if (!mayNeedUpgrade || upgradeInProgress || !raft.isLeader()) {
       return;
     }
     VersionUpgrades.next(cluster, featureLevel, publication.attributes().featureLevel())
-        .ifPresent(command -> {
-          upgradeInProgress = true;
-          proposeOwn(command, leadership.term(), OwnRequest.Purpose.DUTY);
-        });
+        .ifPresentOrElse(
+            command -> {
+              upgradeInProgress = true;
+              proposeOwn(command, leadership.term(), OwnRequest.Purpose.DUTY);
+            },
+            () -> mayNeedUpgrade = false);
   }
 
   private void proposeOwn(Command command, long onlyInTerm, OwnRequest.Purpose purpose) {

@@ -2,10 +2,7 @@ package io.kvorum.node.server.member;
 
 import io.kvorum.node.core.replica.LogRetention;
 import io.kvorum.node.datadir.StateHolder;
-import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.server.pipeline.RaftStage;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -14,8 +11,6 @@ import java.util.function.Supplier;
 /// when the log has grown long, or dead rows slow the reads. It also gives memory back: it flushes
 /// a small store that is written slowly.
 final class LogTrimmer {
-  private static final long INTERVAL_MILLIS = 1_000;
-
   /// A restart applies this many entries in a few seconds.
   private static final long MAX_UNFLUSHED_ENTRIES = 200_000;
 
@@ -46,11 +41,8 @@ final class LogTrimmer {
     this.onFailure = onFailure;
   }
 
-  void start(ScheduledExecutorService timer) {
-    Timers.every(timer, INTERVAL_MILLIS, TimeUnit.MILLISECONDS, this::poll);
-  }
-
-  private void poll() {
+  /// Call it at intervals of a second.
+  void poll() {
     try {
       long persisted = stateHolder.persistedIndex();
       long applied = appliedIndex.getAsLong();

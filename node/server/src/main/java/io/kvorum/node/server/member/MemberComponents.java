@@ -1,5 +1,6 @@
 package io.kvorum.node.server.member;
 
+import io.kvorum.node.core.lease.Lessor;
 import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.core.replica.ReplicaEvents;
 import io.kvorum.node.net.background.Timers;
@@ -27,9 +28,6 @@ import java.util.function.Supplier;
 /// housekeeping and the space guard. Client connections run on the event loops of the client ports.
 /// On a small machine, the Raft loop is one of those.
 final class MemberComponents {
-
-  /// How often expired tokens are dropped, and those of the other members are read.
-  private static final long SWEEP_MILLIS = 1_000;
 
   private final MemberConfig config;
   private final PeerPort port;
@@ -92,8 +90,14 @@ final class MemberComponents {
     pipeline.apply.start();
     pipeline.compaction.start();
     local.hub.start();
-    Timers.every(housekeeping, 1, TimeUnit.SECONDS, heap::poll);
-    pipeline.logTrimmer.start(housekeeping);
+    Timers.every(
+        housekeeping,
+        1,
+        TimeUnit.SECONDS,
+        () -> {
+          heap.poll();
+          pipeline.logTrimmer.poll();
+        });
     Runnable ticked = ticker.get();
     local.raftStage.start(
         new RaftStage.Running(
@@ -106,6 +110,12 @@ final class MemberComponents {
               ticked.run();
               api.space.maybeWake(api.admission, pipeline.log.gauges());
             }));
+    startTimers();
+  }
+
+  /// Tasks with the same period share a timer, because each timer wakes an idle member.
+  private void startTimers() {
+    var loop = local.raftStage.loop();
     var leaseDriver =
         new LeaseDriver(
             local.raftStage,
@@ -114,30 +124,34 @@ final class MemberComponents {
             storage.views,
             local.backend.counters(),
             api.space::whenCharged);
-    local.raftStage.loop().execute(leaseDriver::start);
-    api.v2.start(local.raftStage.loop(), local.backend);
-    startTimers();
-  }
-
-  private void startTimers() {
-    var loop = local.raftStage.loop();
+    Runnable v2 = api.v2.periodicTask(local.backend);
+    Timers.every(
+        loop,
+        Lessor.TICK_NANOS,
+        TimeUnit.NANOSECONDS,
+        () -> {
+          leaseDriver.tick();
+          v2.run();
+        });
     long progressMillis =
         Math.clamp(config.timing().watchProgressInterval().toMillis() / 10, 10, 10_000);
     Timers.every(loop, progressMillis, TimeUnit.MILLISECONDS, local.hub::notifyProgress);
+    var archive =
+        new ArchiveDriver(local.raft, storage.views, local.backend, peers.network.leaderClient());
     Timers.every(
         loop,
-        SWEEP_MILLIS,
-        TimeUnit.MILLISECONDS,
+        1,
+        TimeUnit.SECONDS,
         () -> {
+          peers.network.keepAlive();
           local.hub.sweep();
           local.authentication.sweep();
           peers.tokenPoll.readAll();
+          archive.poll();
+          peers.comparison.poll();
         });
     AutoCompactor.start(
         config.limits().retention(), local.raft, storage.views, local.backend, loop);
-    new ArchiveDriver(local.raft, storage.views, local.backend, peers.network.leaderClient())
-        .start(loop);
-    peers.comparison.start();
     api.space.start(api.admission, pipeline.log.gauges());
   }
 

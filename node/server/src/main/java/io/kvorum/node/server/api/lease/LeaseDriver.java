@@ -8,12 +8,10 @@ import io.kvorum.node.core.lease.Lessor;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
-import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.server.pipeline.LatestView;
 import io.kvorum.node.server.pipeline.PendingCall;
 import io.kvorum.node.server.pipeline.RaftStage;
 import io.kvorum.node.server.status.MemberCounters;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
 /// Ticks the lessor on the Raft loop and proposes what is due.
@@ -43,11 +41,8 @@ public final class LeaseDriver {
     this.ifDiskHasRoom = ifDiskHasRoom;
   }
 
-  public void start() {
-    Timers.every(raftStage.loop(), Lessor.TICK_NANOS, TimeUnit.NANOSECONDS, this::tick);
-  }
-
-  private void tick() {
+  /// Call it every [Lessor#TICK_NANOS].
+  public void tick() {
     switch (lessor.tick(System.nanoTime())) {
       case Lessor.Tick.Idle _ -> {}
       case Lessor.Tick.Unsure _ -> confirm();

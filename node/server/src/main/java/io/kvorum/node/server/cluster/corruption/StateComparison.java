@@ -90,10 +90,6 @@ public final class StateComparison {
     this.onDifferent = onDifferent;
   }
 
-  public void start() {
-    Timers.every(loop, POLL_MILLIS, TimeUnit.MILLISECONDS, this::poll);
-  }
-
   /// Whether this member must compare before it serves clients.
   public boolean runsBeforeServing() {
     return when.beforeServing() || hasCorruptAlarm(views.alarms());
@@ -133,7 +129,8 @@ public final class StateComparison {
         && wrong.contains(member);
   }
 
-  private void poll() {
+  /// Begins a comparison if one is due. Call it each second, on the Raft loop.
+  public void poll() {
     List<Alarm> alarms = views.alarms();
     withdrawOfRemoved(alarms);
     cleared &= hasCorruptAlarm(alarms);

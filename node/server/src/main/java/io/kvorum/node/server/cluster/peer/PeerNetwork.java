@@ -128,7 +128,11 @@ public final class PeerNetwork {
         new PeerInterceptor(
             raft.clusterId(), self, id -> raft.cluster().isRemoved(id), transport::admits);
     port.serve(ServerInterceptors.intercept(RequestDecoding.of(peers.bindService()), gate));
-    raftStage.loop().execute(transport::start);
+  }
+
+  /// Sends keep-alives, and reconnects to silent peers. Call it each second, on the Raft loop.
+  public void keepAlive() {
+    transport.keepAlive();
   }
 
   /// Connects to a member that is not in the local log yet.

@@ -10,7 +10,6 @@ import io.kvorum.node.core.replica.MemberRecord;
 import io.kvorum.node.core.replica.PeerMessage;
 import io.kvorum.node.core.replica.PeerSender;
 import io.kvorum.node.core.replica.Replica;
-import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.server.api.PeerUrls;
 import io.kvorum.node.server.cluster.peer.PeerHeaders.Sender;
 import io.kvorum.node.server.pipeline.RaftStage;
@@ -20,14 +19,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /// The links to all other members, on the Raft loop. Messages from the replica are queued on their
 /// link and flushed at the end of its run.
 public final class PeerTransport implements PeerSender {
-  private static final long SIGN_INTERVAL_MILLIS = 1_000;
-
   /// The limit of unknown peers: a whole cluster may have joined while this member was down.
   private static final int MAX_UNKNOWN_PEERS = 7;
 
@@ -75,13 +71,8 @@ public final class PeerTransport implements PeerSender {
     this.snapshotReaders = snapshotReaders;
   }
 
-  /// Starts sending keep-alives. Runs on the Raft loop.
-  void start() {
-    Timers.every(
-        raftStage.loop(),
-        SIGN_INTERVAL_MILLIS,
-        TimeUnit.MILLISECONDS,
-        () -> links.values().forEach(link -> link.watch(System.nanoTime())));
+  void keepAlive() {
+    links.values().forEach(link -> link.watch(System.nanoTime()));
   }
 
   /// Connects to the cluster's members, and disconnects from removed ones.

@@ -9,16 +9,13 @@ import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.net.background.BackgroundFailures;
-import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.server.pipeline.LatestView;
 import io.kvorum.node.server.pipeline.PendingCall;
 import io.kvorum.node.server.pipeline.Proposer;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.server.status.RaftStatus;
-import io.netty.channel.EventLoop;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,8 +25,6 @@ public final class ArchiveDriver {
   private static final Logger LOG = LoggerFactory.getLogger(ArchiveDriver.class);
 
   /// While there is a hold, each poll may take a sample.
-  private static final long POLL_MILLIS = 1_000;
-
   private static final int POLLS_PER_SAMPLE_WITHOUT_HOLD = 10;
 
   private final RaftStatus raft;
@@ -47,10 +42,6 @@ public final class ArchiveDriver {
     this.clocks = clocks;
   }
 
-  public void start(EventLoop loop) {
-    Timers.every(loop, POLL_MILLIS, TimeUnit.MILLISECONDS, this::poll);
-  }
-
   /// Logs and counts a hold that this member's compaction has given up. Any thread may call it.
   public static void reportBroken(Hold hold, MemberCounters counters) {
     counters.holdsBroken.increment();
@@ -62,7 +53,8 @@ public final class ArchiveDriver {
         hold.maxBytes());
   }
 
-  private void poll() {
+  /// Call it each second.
+  public void poll() {
     pollsUntilSample = Math.max(0, pollsUntilSample - 1);
     if (underWay || !raft.isLeader()) {
       return;

@@ -1,7 +1,6 @@
 package io.kvorum.node.server.http.v2;
 
 import io.kvorum.node.core.replica.MemberRecord;
-import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClusterService;
@@ -13,12 +12,10 @@ import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.http.HttpCall;
 import io.kvorum.node.transport.http.HttpHandler;
-import io.netty.util.concurrent.EventExecutor;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -37,9 +34,6 @@ public final class V2Api implements HttpHandler {
 
   /// Percent-encoding can triple the size of a value.
   private static final int FORM_FACTOR = 3;
-
-  /// How often the statistics sample the leader.
-  private static final long POLL_MILLIS = 500;
 
   private static final int FORM_OVERHEAD = 64 * 1024;
 
@@ -88,11 +82,14 @@ public final class V2Api implements HttpHandler {
     return watches;
   }
 
-  /// Starts key expiry on the Raft loop. It runs even if the v2 API is disabled here, because any
-  /// leader must expire the keys that other members wrote.
-  public void start(EventExecutor loop, Proposer proposer) {
-    new V2Expiry(raft, views, proposer, keys.nanosNow()).start(loop);
-    Timers.every(loop, POLL_MILLIS, TimeUnit.MILLISECONDS, stats::poll);
+  /// Returns the Raft loop's task that expires keys and samples the leader. It runs even if the v2
+  /// API is disabled here, because any leader must expire the keys that other members wrote.
+  public Runnable periodicTask(Proposer proposer) {
+    var expiry = new V2Expiry(raft, views, proposer, keys.nanosNow());
+    return () -> {
+      expiry.poll();
+      stats.poll();
+    };
   }
 
   /// Whether a path belongs to the v2 API.

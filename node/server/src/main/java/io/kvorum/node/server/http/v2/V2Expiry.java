@@ -3,26 +3,26 @@ package io.kvorum.node.server.http.v2;
 import io.kvorum.node.core.kv.model.V2Command;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
-import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.server.pipeline.LatestView;
 import io.kvorum.node.server.pipeline.PendingCall;
 import io.kvorum.node.server.pipeline.Proposer;
 import io.kvorum.node.server.status.RaftStatus;
-import io.netty.util.concurrent.EventExecutor;
 import java.util.OptionalLong;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /// On the leader, proposes the deletion of expired nodes. Runs on the Raft loop.
 final class V2Expiry {
-
-  private static final long POLL_MILLIS = 500;
 
   private final RaftStatus raft;
   private final LatestView views;
   private final Proposer proposer;
   private final LongSupplier nanosNow;
   private boolean proposed;
+
+  /// The first expiration, as of [#readAtIndex].
+  private OptionalLong next = OptionalLong.empty();
+
+  private long readAtIndex = -1;
 
   /// @param nanosNow nanoseconds since the epoch
   V2Expiry(RaftStatus raft, LatestView views, Proposer proposer, LongSupplier nanosNow) {
@@ -32,17 +32,15 @@ final class V2Expiry {
     this.nanosNow = nanosNow;
   }
 
-  void start(EventExecutor loop) {
-    Timers.every(loop, POLL_MILLIS, TimeUnit.MILLISECONDS, this::poll);
-  }
-
-  private void poll() {
+  void poll() {
     if (proposed || !raft.isLeader()) {
       return;
     }
-    OptionalLong next;
     try (ReadView view = views.retain()) {
-      next = view.v2().nextExpiration();
+      if (view.appliedIndex() != readAtIndex) {
+        readAtIndex = view.appliedIndex();
+        next = view.v2().nextExpiration();
+      }
     }
     long now = nanosNow.getAsLong();
     if (next.isEmpty() || next.getAsLong() > now) {
