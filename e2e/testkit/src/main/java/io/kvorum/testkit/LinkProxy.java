@@ -1,6 +1,7 @@
 package io.kvorum.testkit;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -25,6 +26,7 @@ public final class LinkProxy implements AutoCloseable {
   private final Supplier<InetSocketAddress> target;
   private final LinkCondition there;
   private final LinkCondition back;
+  private final Supplier<OutputStream> copies;
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
   private final Set<Flow> flows = ConcurrentHashMap.newKeySet();
   private final Set<Socket> forgotten = ConcurrentHashMap.newKeySet();
@@ -37,6 +39,18 @@ public final class LinkProxy implements AutoCloseable {
       LinkCondition there,
       LinkCondition back)
       throws IOException {
+    this(address, target, there, back, OutputStream::nullOutputStream);
+  }
+
+  /// A relay that also writes what each caller sends to a new stream of `copies`.
+  public LinkProxy(
+      InetSocketAddress address,
+      Supplier<InetSocketAddress> target,
+      LinkCondition there,
+      LinkCondition back,
+      Supplier<OutputStream> copies)
+      throws IOException {
+    this.copies = copies;
     this.target = target;
     this.there = there;
     this.back = back;
@@ -124,8 +138,9 @@ public final class LinkProxy implements AutoCloseable {
       open.add(near);
       open.add(far);
       flows.add(new Flow(near, far));
-      Thread answers = Thread.ofVirtual().start(() -> pump(far, near, back));
-      pump(near, far, there);
+      Thread answers =
+          Thread.ofVirtual().start(() -> pump(far, near, back, OutputStream.nullOutputStream()));
+      pump(near, far, there, copies.get());
       answers.join();
     } catch (IOException nobodyListens) {
       abort(near);
@@ -139,7 +154,7 @@ public final class LinkProxy implements AutoCloseable {
   }
 
   /// Ends both sockets when one of them ends.
-  private void pump(Socket from, Socket to, LinkCondition way) {
+  private void pump(Socket from, Socket to, LinkCondition way, OutputStream copy) {
     var chunk = new byte[CHUNK_BYTES];
     try (from;
         to) {
@@ -154,6 +169,7 @@ public final class LinkProxy implements AutoCloseable {
         if (forgotten.contains(from)) {
           continue;
         }
+        copy.write(chunk, 0, n);
         way.pass(n);
         Duration transit = way.nextTransit(n);
         if (transit.isZero() && underWay.isDone()) {

@@ -1,12 +1,11 @@
 package io.kvorum.testkit.hostile;
 
+import io.kvorum.testkit.LinkCondition;
+import io.kvorum.testkit.LinkProxy;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Queue;
@@ -17,14 +16,13 @@ public final class Recorder implements AutoCloseable {
 
   private static final int MAX_BYTES = 64 << 10;
 
-  private final ServerSocket listener = new ServerSocket();
-  private final InetSocketAddress target;
+  private final LinkProxy relay;
   private final Queue<ByteArrayOutputStream> connections = new ConcurrentLinkedQueue<>();
 
   public Recorder(InetSocketAddress address, InetSocketAddress target) throws IOException {
-    this.target = target;
-    listener.bind(address);
-    Thread.ofVirtual().start(this::accept);
+    relay =
+        new LinkProxy(
+            address, () -> target, new LinkCondition(), new LinkCondition(), this::record);
   }
 
   /// Saves the recordings so far, one file per connection.
@@ -36,50 +34,20 @@ public final class Recorder implements AutoCloseable {
     }
   }
 
-  private void accept() {
-    while (!listener.isClosed()) {
-      try {
-        Socket near = listener.accept();
-        Thread.ofVirtual().start(() -> join(near));
-      } catch (IOException closed) {
-        return;
-      }
-    }
-  }
-
-  private void join(Socket near) {
-    var sent = new ByteArrayOutputStream();
+  private OutputStream record() {
+    var sent =
+        new ByteArrayOutputStream() {
+          @Override
+          public synchronized void write(byte[] bytes, int offset, int length) {
+            super.write(bytes, offset, Math.min(length, MAX_BYTES - size()));
+          }
+        };
     connections.add(sent);
-    try (near;
-        var far = new Socket()) {
-      far.connect(target);
-      near.setTcpNoDelay(true);
-      far.setTcpNoDelay(true);
-      Thread.ofVirtual().start(() -> pass(far, near, new ByteArrayOutputStream()));
-      pass(near, far, sent);
-    } catch (IOException ended) {
-      // One side has disconnected, so both sockets are closed.
-      return;
-    }
-  }
-
-  private static void pass(Socket from, Socket to, ByteArrayOutputStream kept) {
-    var chunk = new byte[8_192];
-    try (from;
-        to) {
-      InputStream in = from.getInputStream();
-      OutputStream out = to.getOutputStream();
-      for (int n = in.read(chunk); n >= 0; n = in.read(chunk)) {
-        kept.write(chunk, 0, Math.min(n, MAX_BYTES - kept.size()));
-        out.write(chunk, 0, n);
-      }
-    } catch (IOException ended) {
-      return;
-    }
+    return sent;
   }
 
   @Override
-  public void close() throws IOException {
-    listener.close();
+  public void close() {
+    relay.close();
   }
 }
