@@ -5,6 +5,8 @@ import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
 
+import io.kvorum.bench.results.Table;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.Function;
@@ -15,12 +17,6 @@ final class FaultTable {
 
   /// One fault on one member of one system.
   record Result(Fault fault, String role, Experience behindService, Experience direct) {}
-
-  private static final String HEAD =
-      """
-      | fault | on | bad seconds | last bad second | failed calls | locks lost | applied twice |
-      |---|---|--:|--:|--:|--:|--:|
-      """;
 
   private static final List<ToIntFunction<Experience>> COLUMNS =
       List.of(
@@ -52,22 +48,22 @@ final class FaultTable {
   }
 
   private static String table(List<Result> results, Function<Result, Experience> client) {
-    Function<Result, String> label = each -> "| `%s` | %s |".formatted(each.fault(), each.role());
-    var text = new StringBuilder(HEAD);
+    Function<Result, List<String>> label = each -> List.of("`" + each.fault() + "`", each.role());
+    Table table =
+        new Table()
+            .left("fault", "on")
+            .right("bad seconds", "last bad second", "failed calls", "locks lost", "applied twice");
     results.stream()
         .collect(groupingBy(label, LinkedHashMap::new, mapping(client, toList())))
-        .forEach((row, seen) -> {
-          text.append(row);
-          COLUMNS.forEach(column -> text.append(cell(seen, column)));
-          text.append('\n');
+        .forEach((labels, seen) -> {
+          var row = new ArrayList<>(labels);
+          COLUMNS.forEach(column -> row.add(cell(seen, column)));
+          table.add(row);
         });
-    return text.toString();
+    return table.text();
   }
 
   private static String cell(List<Experience> seen, ToIntFunction<Experience> column) {
-    return seen.stream()
-        .mapToInt(column)
-        .mapToObj(Integer::toString)
-        .collect(joining(" / ", " ", " |"));
+    return seen.stream().mapToInt(column).mapToObj(Integer::toString).collect(joining(" / "));
   }
 }

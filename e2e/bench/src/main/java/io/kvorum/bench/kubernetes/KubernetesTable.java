@@ -3,6 +3,7 @@ package io.kvorum.bench.kubernetes;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.bench.results.Table;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -18,9 +19,6 @@ public final class KubernetesTable {
 
   /// A generator that stalls for half of the limit may have caused the misses.
   private static final double LONG_STALL_MILLIS = KubernetesModel.LIMIT_NANOS / 2e6;
-
-  private static final String HEADING =
-      "    nodes  writes/s   p50 ms   p99 ms   missed   lag ms  server cores   rss MB  load cores\n";
 
   private final KubernetesRun settings;
   private final List<SystemTrials> systems;
@@ -48,33 +46,31 @@ public final class KubernetesTable {
     }
     text.append('\n');
     for (SystemTrials system : systems) {
-      text.append(String.format(Locale.ROOT, "\n%s: %s\n", system.name(), system.description()))
-          .append(HEADING);
-      system.trials().forEach(trial -> text.append(row(trial)));
+      Table table =
+          new Table()
+              .right("nodes", "writes/s", "p50 ms", "p99 ms", "missed", "lag ms")
+              .right("server cores", "rss MB", "load cores")
+              .left("verdict");
+      system.trials().forEach(trial -> table.add(row(trial)));
+      text.append("\n%s: %s\n%s\n".formatted(system.name(), system.description(), table.text()));
       conclusions(system).forEach(line -> text.append("  ").append(line).append('\n'));
     }
     return text.toString();
   }
 
-  private static String row(SystemTrials.Trial trial) {
+  private static List<String> row(SystemTrials.Trial trial) {
     TrialResult result = trial.result();
     TrialResult.Writes writes = result.writes();
-    return String.format(
-        Locale.ROOT,
-        "%,9d %,9.0f %,8.1f %,8.1f %7.2f%% %,8.0f %13s %8s %11.2f  %s\n",
-        result.nodes(),
-        writes.answered() / result.seconds(),
-        writes.p50Millis(),
-        writes.p99Millis(),
-        100 * writes.missedShare(),
-        result.worstLagMillis(),
-        trial.serverCores().isPresent()
-            ? String.format(Locale.ROOT, "%.2f", trial.serverCores().getAsDouble())
-            : "-",
-        trial.residentMegabytes().isPresent()
-            ? String.format(Locale.ROOT, "%,.0f", trial.residentMegabytes().getAsDouble())
-            : "-",
-        trial.generatorCores(),
+    return List.of(
+        Table.number(result.nodes(), 0),
+        Table.number(writes.answered() / result.seconds(), 0),
+        Table.number(writes.p50Millis(), 1),
+        Table.number(writes.p99Millis(), 1),
+        Table.number(100 * writes.missedShare(), 2) + "%",
+        Table.number(result.worstLagMillis(), 0),
+        Table.number(trial.serverCores().orElse(Double.NaN), 2),
+        Table.number(trial.residentMegabytes().orElse(Double.NaN), 0),
+        Table.number(trial.generatorCores(), 2),
         result.passed()
             ? (trial.confirms() ? "confirmed" : "passed")
             : ("FAILED " + String.join("; ", result.faults())).strip());

@@ -8,7 +8,6 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 
 /// The figures of all cases, systems and rounds. It shows the median of the rounds, half their
@@ -48,35 +47,34 @@ public final class ResultTable {
     for (int i = 0; i < systems.size(); i++) {
       text.append("%s is %s%n".formatted(systems.get(i), versions.get(i)));
     }
-    cases.forEach((name, figures) -> {
-      text.append("%n%s%n%20s".formatted(name, ""));
-      systems.forEach(system -> text.append("%11s%14s".formatted(system, "")));
-      text.append('\n');
-      figures.forEach((metric, rounds) -> text.append(row(metric, rounds)));
-    });
+    cases.forEach((name, figures) -> text.append("\n" + name + "\n" + table(figures)));
     failures.forEach(failure -> text.append("\nFAILED  " + failure + "\n"));
-    return text.toString().replaceAll(" +\n", "\n");
+    return text.toString();
   }
 
   /// A row of zeros is left out.
-  private static String row(BenchMetric metric, List<List<Double>> rounds) {
-    if (rounds.stream().flatMap(List::stream).allMatch(value -> value == 0)) {
-      return "";
-    }
-    var row = new StringBuilder("  %-18s".formatted(metric.text()));
+  private String table(Map<BenchMetric, List<List<Double>>> figures) {
+    Table table = new Table().left("").right(systems.getFirst(), "spread");
+    systems.stream().skip(1).forEach(system -> table.right(system, "spread", "ratio"));
+    figures.forEach((metric, rounds) -> {
+      if (rounds.stream().flatMap(List::stream).anyMatch(value -> value != 0)) {
+        table.add(row(metric, rounds));
+      }
+    });
+    return table.text();
+  }
+
+  private static List<String> row(BenchMetric metric, List<List<Double>> rounds) {
+    var row = new ArrayList<>(List.of(metric.text()));
     for (int i = 0; i < rounds.size(); i++) {
       List<Double> own = rounds.get(i);
-      double ratio = median(own) / median(rounds.getFirst());
-      row.append(
-          "%11s %-6s%7s"
-              .formatted(
-                  own.isEmpty() ? "-" : metric.format(median(own)),
-                  spread(metric, own),
-                  i > 0 && Double.isFinite(ratio)
-                      ? String.format(Locale.ROOT, "%.2f×", ratio)
-                      : ""));
+      row.add(own.isEmpty() ? "-" : metric.format(median(own)));
+      row.add(spread(metric, own));
+      if (i > 0) {
+        row.add(Table.number(median(own) / median(rounds.getFirst()), 2));
+      }
     }
-    return row + "\n";
+    return row;
   }
 
   private static String spread(BenchMetric metric, List<Double> rounds) {

@@ -3,11 +3,11 @@ package io.kvorum.bench.workloads;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.bench.results.Table;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -80,17 +80,15 @@ public final class Ranking {
                     + " "
                     + Workload.word(kind))
             .collect(Collectors.joining(", "));
-    text.append(
-        "%n%s: %s%n%n%-20s"
-            .formatted(systems.get(system), counts, "ratio to " + systems.getFirst()));
-    PERCENTILES.forEach(percent -> text.append("%8s".formatted("p" + percent)));
-    text.append("  over " + Verdict.MAX_RATIO + "×\n");
+    Table table = new Table().left("ratio to " + systems.getFirst());
+    PERCENTILES.forEach(percent -> table.right("p" + percent));
+    table.right("over " + Verdict.MAX_RATIO + "×");
     for (Cost cost : Cost.values()) {
-      text.append(
-          distribution(Workload.word(cost) + ", worst phase", verdicts, each -> each.worst(cost)));
-      text.append(
-          distribution(Workload.word(cost) + ", all phases", verdicts, each -> each.total(cost)));
+      String word = Workload.word(cost);
+      addDistribution(table, word + ", worst phase", verdicts, each -> each.worst(cost));
+      addDistribution(table, word + ", all phases", verdicts, each -> each.total(cost));
     }
+    text.append("%n%s: %s%n%n%s%n".formatted(systems.get(system), counts, table.text()));
     List<Outcome.Phase> phases =
         verdicts.stream().flatMap(each -> each.own().phases().stream()).toList();
     text.append(
@@ -107,8 +105,8 @@ public final class Ranking {
                 "%n%s%n    again: %s %s%n".formatted(describe(row), command, row.workload.name())));
   }
 
-  private static String distribution(
-      String title, List<Verdict> verdicts, Function<Verdict, Verdict.Ratio> ratio) {
+  private static void addDistribution(
+      Table table, String title, List<Verdict> verdicts, Function<Verdict, Verdict.Ratio> ratio) {
     double[] sorted =
         verdicts.stream()
             .filter(each -> each.compared().findAny().isPresent())
@@ -117,17 +115,14 @@ public final class Ranking {
             .sorted()
             .toArray();
     if (sorted.length == 0) {
-      return "";
+      return;
     }
-    String cells =
-        PERCENTILES.stream()
-            .map(percent ->
-                String.format(
-                    Locale.ROOT, "%8.2f", sorted[Math.ceilDiv(percent * sorted.length, 100) - 1]))
-            .collect(Collectors.joining());
-    return "%-20s%s%9d%n"
-        .formatted(
-            title, cells, Arrays.stream(sorted).filter(each -> each > Verdict.MAX_RATIO).count());
+    var row = new ArrayList<>(List.of(title));
+    for (int percent : PERCENTILES) {
+      row.add(Table.number(sorted[Math.ceilDiv(percent * sorted.length, 100) - 1], 2));
+    }
+    row.add(Long.toString(Arrays.stream(sorted).filter(each -> each > Verdict.MAX_RATIO).count()));
+    table.add(row);
   }
 
   String describe(Row row) {

@@ -24,9 +24,9 @@ final class FaultTableTest {
     assertThat(FaultTable.text(List.of("one", "two"), 45, results).lines())
         .containsSubsequence(
             "Each fault lasts 45 seconds. Each cell shows one / two.",
-            "| `slow-syncs` | follower | 2 / 0 | 45 / 0 | 7 / 0 | 1 / 0 | 5 / 0 |",
-            "| `slow-syncs` | leader | 0 / 0 | 0 / 0 | 0 / 0 | 0 / 0 | 0 / 0 |",
+            "| `slow-syncs` | follower |       2 / 0 |          45 / 0 |        7 / 0 |      1 / 0 |         5 / 0 |",
+            "| `slow-syncs` | leader   |       0 / 0 |           0 / 0 |        0 / 0 |      0 / 0 |         0 / 0 |",
             "A client that knows only the victim:",
-            "| `slow-syncs` | leader | 0 / 2 | 0 / 45 | 0 / 7 | 0 / 1 | 0 / 5 |");
+            "| `slow-syncs` | leader   |       0 / 2 |          0 / 45 |        0 / 7 |      0 / 1 |         0 / 5 |");
   }
 }
