@@ -14,7 +14,7 @@ public final class Certificates {
 
   private final Path directory;
 
-  public Certificates(Path directory) throws Exception {
+  public Certificates(Path directory) {
     this.directory = directory;
     authority("ca");
   }

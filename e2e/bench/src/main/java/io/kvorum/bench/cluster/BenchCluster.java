@@ -19,39 +19,32 @@ import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
 import io.kvorum.testkit.Certificates;
+import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.Pacing;
 import io.kvorum.testkit.Program;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/// A new cluster on this machine. Closing it, or exiting, kills its processes and deletes its data.
-public final class BenchCluster implements AutoCloseable {
-
-  /// Enough for ten minutes of a Kubernetes' history at 130,000 nodes.
-  private static final long QUOTA_BYTES = 32L << 30;
+/// A new cluster whose operations are timed. Closing it, or exiting, also deletes its data.
+public final class BenchCluster extends LocalCluster<ServerProcess> {
 
   private static final Duration POLL_PAUSE = Duration.ofMillis(5);
   private static final Duration POLL_TIMEOUT = Duration.ofMinutes(15);
@@ -67,21 +60,11 @@ public final class BenchCluster implements AutoCloseable {
 
   private static final int MAX_REST_POLLS = 100;
 
-  /// Ports are below Linux's ephemeral range, where an outgoing connection could take them first.
-  private static final int FIRST_PORT = 15_000;
-
-  private static final int PORTS = 15_000;
-  private static final AtomicInteger nextPort =
-      new AtomicInteger(ThreadLocalRandom.current().nextInt(PORTS));
-
   private final SystemUnderTest system;
   private final IntFunction<List<String>> commandPrefix;
   private final Path directory;
   private final SecurityOptions security;
-  private final List<String> peers = new ArrayList<>();
-  private final List<ClientEndpoint> endpoints = new ArrayList<>();
-  private final List<String> metricsUrls = new ArrayList<>();
-  private final List<ServerProcess> members = new ArrayList<>();
+  private final @Nullable Certificates certificates;
   private final Thread hook = new Thread(this::remove, "remove-cluster");
   private final double secondsToFirstWrite;
   private boolean removed;
@@ -94,6 +77,7 @@ public final class BenchCluster implements AutoCloseable {
   /// The same, with words before the command of each member.
   public BenchCluster(
       SystemUnderTest system, int size, Path base, IntFunction<List<String>> commandPrefix) {
+    super(ServerProcess.EXIT_BOUND);
     this.commandPrefix = commandPrefix;
     this.system = system;
     try {
@@ -103,10 +87,15 @@ public final class BenchCluster implements AutoCloseable {
     }
     Runtime.getRuntime().addShutdownHook(hook);
     try {
-      security = system.tls() ? issueCertificates() : new SecurityOptions();
-      IntStream.range(0, size).forEach(_ -> peers.add(system.peerUrl(freePort())));
+      certificates = system.tls() ? new Certificates(directory) : null;
+      maybeIssue("client", "IP:127.0.0.1");
+      security =
+          system.tls()
+              ? SecurityOptions.ofFiles(file("ca.crt"), file("client.crt"), file("client.key"))
+              : new SecurityOptions();
+      IntStream.range(0, size).forEach(_ -> newMember());
       long begun = System.nanoTime();
-      IntStream.range(0, size).forEach(_ -> launch("new"));
+      members.forEach(member -> launch(member, "new"));
       IntStream.range(0, size).forEach(i -> await(i, "a put", BenchCluster::put));
       secondsToFirstWrite = secondsSince(begun);
     } catch (RuntimeException e) {
@@ -115,65 +104,39 @@ public final class BenchCluster implements AutoCloseable {
     }
   }
 
-  /// One certificate serves members and clients. Both ends of a connection verify the other.
-  private SecurityOptions issueCertificates() {
+  private void maybeIssue(String name, String alternativeNames) {
     try {
-      new Certificates(directory).issue("all", "IP:127.0.0.1");
+      if (certificates != null) {
+        certificates.issue(name, alternativeNames);
+      }
     } catch (Exception e) {
-      throw new IllegalStateException("cannot write certificates to " + directory + ": " + e, e);
+      throw new IllegalStateException("cannot write a certificate to " + directory + ": " + e, e);
     }
-    return SecurityOptions.ofFiles(file("ca.crt"), file("all.crt"), file("all.key"));
+  }
+
+  @Override
+  protected Optional<Certificates> certificates() {
+    return Optional.ofNullable(certificates);
   }
 
   private Path file(String name) {
     return directory.resolve(name);
   }
 
-  private static int freePort() {
-    for (int attempt = 0; attempt < PORTS; attempt++) {
-      int port = FIRST_PORT + Math.floorMod(nextPort.getAndIncrement(), PORTS);
-      try (var _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-        return port;
-      } catch (IOException _) {
-        // The port is in use.
-      }
-    }
-    throw new IllegalStateException("no free port from %d on".formatted(FIRST_PORT));
+  private synchronized ServerProcess newMember() {
+    int number = members.size();
+    var member =
+        new ServerProcess(
+            system.under(commandPrefix.apply(number)), "m" + number, directory, certificates);
+    // A member dials from the usual address, which etcd looks for too.
+    maybeIssue(member.name(), "IP:" + member.address() + ",IP:127.0.0.1");
+    members.add(member);
+    return member;
   }
 
-  private synchronized void launch(String state) {
+  private synchronized void launch(ServerProcess member, String state) {
     checkNotRemoved();
-    int number = members.size();
-    var endpoint = new ClientEndpoint("127.0.0.1", freePort());
-    String cluster =
-        IntStream.range(0, peers.size())
-            .mapToObj(i -> "m" + i + "=" + peers.get(i))
-            .collect(Collectors.joining(","));
-    metricsUrls.add("http://127.0.0.1:" + freePort());
-    var command = new ArrayList<>(commandPrefix.apply(number));
-    command.addAll(system.command());
-    command.addAll(
-        List.of(
-            "--name=m" + number,
-            "--data-dir=" + directory.resolve("m" + number),
-            "--listen-client-urls=" + system.clientUrl(endpoint),
-            "--advertise-client-urls=" + system.clientUrl(endpoint),
-            "--listen-peer-urls=" + peers.get(number),
-            "--initial-advertise-peer-urls=" + peers.get(number),
-            "--listen-metrics-urls=" + metricsUrls.get(number),
-            "--initial-cluster=" + cluster,
-            "--initial-cluster-state=" + state,
-            "--quota-backend-bytes=" + QUOTA_BYTES));
-    if (system.tls()) {
-      for (String port : List.of("--", "--peer-")) {
-        command.add(port + "cert-file=" + file("all.crt"));
-        command.add(port + "key-file=" + file("all.key"));
-        command.add(port + "trusted-ca-file=" + file("ca.crt"));
-        command.add(port + "client-cert-auth");
-      }
-    }
-    members.add(new ServerProcess(command));
-    endpoints.add(endpoint);
+    member.join(initialCluster(), state);
   }
 
   /// The shutdown hook must not miss a process.
@@ -188,16 +151,12 @@ public final class BenchCluster implements AutoCloseable {
     return secondsToFirstWrite;
   }
 
-  public ServerProcess member(int number) {
-    return members.get(number);
-  }
-
   /// Restarts stopped members. Returns the seconds until each has answered a linearizable read.
   public double restart(int... numbers) {
     long begun = System.nanoTime();
     synchronized (this) {
       checkNotRemoved();
-      IntStream.of(numbers).forEach(number -> members.get(number).start());
+      IntStream.of(numbers).forEach(number -> member(number).restart());
     }
     var read = RangeRequest.newBuilder().setKey(KEY).build();
     for (int number : numbers) {
@@ -206,62 +165,26 @@ public final class BenchCluster implements AutoCloseable {
     return secondsSince(begun);
   }
 
-  /// The flags with which etcd's Go programs reach all members.
-  public List<String> clientFlags() {
-    var flags = new ArrayList<>(List.of("--endpoints=" + addresses(endpoints)));
-    if (system.tls()) {
-      flags.addAll(
-          List.of(
-              "--cacert=" + file("ca.crt"),
-              "--cert=" + file("all.crt"),
-              "--key=" + file("all.key")));
-    }
-    return flags;
-  }
-
-  public static String addresses(List<ClientEndpoint> members) {
-    return members.stream().map(ClientEndpoint::authority).collect(Collectors.joining(","));
-  }
-
-  /// Runs `etcdctl`, which must succeed. Returns the seconds that it took.
-  public double etcdctl(String... arguments) {
-    var command = new ArrayList<>(List.of("etcdctl", "--dial-timeout=1m", "--command-timeout=30m"));
-    command.addAll(clientFlags());
-    command.addAll(List.of(arguments));
-    return secondsToRun(command);
-  }
-
   /// Saves a snapshot of the only member. Returns the seconds that it took.
   public double saveSnapshot() {
-    return etcdctl("snapshot", "save", directory + "/snapshot.db");
+    long begun = System.nanoTime();
+    succeed("snapshot", "save", directory + "/snapshot.db");
+    return secondsSince(begun);
   }
 
   /// Restores that snapshot in place of the only member, which has stopped. Returns the seconds
   /// until it has answered a linearizable read.
   public double restoreSnapshot() {
-    delete(directory.resolve("m0"));
-    var command = new ArrayList<>(system.restoringTool());
-    command.addAll(
-        List.of(
-            "snapshot",
-            "restore",
-            directory + "/snapshot.db",
-            "--name=m0",
-            "--data-dir=" + directory.resolve("m0"),
-            "--initial-cluster=m0=" + peers.getFirst(),
-            "--initial-advertise-peer-urls=" + peers.getFirst()));
-    double seconds = secondsToRun(command) + restart(0);
+    delete(member(0).dataDirectory());
+    Program.Launch restore =
+        ServerProcess.launch(system.restoringTool())
+            .with("snapshot", "restore", directory + "/snapshot.db")
+            .with(member(0).identityFlags(initialCluster()).toArray(String[]::new));
+    long begun = System.nanoTime();
+    output(restore.run(ServerProcess.EXIT_BOUND), "snapshot", "restore");
+    double seconds = secondsSince(begun) + restart(0);
     delete(directory.resolve("snapshot.db"));
     return seconds;
-  }
-
-  private static double secondsToRun(List<String> command) {
-    long begun = System.nanoTime();
-    Program.Result result = ServerProcess.launch(command).run(ServerProcess.EXIT_BOUND);
-    if (result.exitCode() != 0) {
-      throw new IllegalStateException(String.join(" ", command) + " failed: " + result.errors());
-    }
-    return secondsSince(begun);
   }
 
   /// Adds a learner and starts it. Returns the seconds until it has applied everything that the
@@ -269,9 +192,9 @@ public final class BenchCluster implements AutoCloseable {
   public double addMember() {
     int leader = indexOfLeader();
     long wanted = call(leader, BenchCluster::status).getRaftAppliedIndex();
-    peers.add(system.peerUrl(freePort()));
+    ServerProcess learner = newMember();
     var request =
-        MemberAddRequest.newBuilder().addPeerURLs(peers.getLast()).setIsLearner(true).build();
+        MemberAddRequest.newBuilder().addPeerURLs(learner.peerUrl()).setIsLearner(true).build();
     // A cluster rejects new members until its own have been connected for a few seconds.
     long begun =
         await(
@@ -282,7 +205,7 @@ public final class BenchCluster implements AutoCloseable {
                     .withDeadlineAfter(LONG_CALL)
                     .memberAdd(request)
                     .hasMember());
-    launch("existing");
+    launch(learner, "existing");
     int added = members.size() - 1;
     await(added, "catching up", channel -> status(channel).getRaftAppliedIndex() >= wanted);
     double seconds = secondsSince(begun);
@@ -334,24 +257,24 @@ public final class BenchCluster implements AutoCloseable {
     long deadline = begun + POLL_TIMEOUT.toNanos();
     String last = "no success";
     for (long now = System.nanoTime(); now < deadline; now = System.nanoTime()) {
-      members.get(number).checkAlive();
+      member(number).checkAlive();
       // A plain socket probes first, because it is much cheaper than a channel.
-      try (var probe = new Socket(endpoints.get(number).host(), endpoints.get(number).port())) {
-        if (probe.isConnected() && call(number, condition::test)) {
+      try {
+        if (member(number).isOpen() && call(number, condition::test)) {
           return now;
         }
-      } catch (IOException | StatusRuntimeException e) {
+      } catch (StatusRuntimeException e) {
         last = e.toString();
       }
       // A poll takes CPU time from the member, so a long wait is exact only to a percent.
       LockSupport.parkNanos(Math.max(POLL_PAUSE.toNanos(), (now - begun) / 100));
     }
-    throw members.get(number).failure("waited in vain for %s: %s".formatted(what, last));
+    throw member(number).failure("waited in vain for %s: %s".formatted(what, last));
   }
 
   /// Makes one call over a new connection.
   private <T> T call(int number, Function<Channel, T> call) {
-    ClientEndpoint endpoint = endpoints.get(number);
+    ClientEndpoint endpoint = member(number).clientEndpoint();
     ManagedChannel channel = CHANNELS.connect(endpoint, security.tls(endpoint), "");
     try {
       return call.apply(channel);
@@ -361,7 +284,8 @@ public final class BenchCluster implements AutoCloseable {
   }
 
   public Connections connectToLeader(int count) {
-    return new Connections(List.of(endpoints.get(indexOfLeader())), count, security).open();
+    return new Connections(List.of(member(indexOfLeader()).clientEndpoint()), count, security)
+        .open();
   }
 
   /// What a client needs to connect to the members.
@@ -380,18 +304,14 @@ public final class BenchCluster implements AutoCloseable {
     return status.getLeader() == status.getHeader().getMemberId();
   }
 
-  public List<ClientEndpoint> endpoints() {
-    return List.copyOf(endpoints);
-  }
-
-  public int peerPort(int number) {
-    return URI.create(peers.get(number)).getPort();
+  public List<ClientEndpoint> clientEndpoints() {
+    return members.stream().map(ServerProcess::clientEndpoint).toList();
   }
 
   /// A page of the member's metrics port, if it comes in time and with status 200.
   public Optional<String> page(int number, String path, Duration timeout) {
     try {
-      var connection = URI.create(metricsUrls.get(number) + path).toURL().openConnection();
+      var connection = URI.create(member(number).metricsUrl() + path).toURL().openConnection();
       // The kubelet opens a connection for each probe.
       connection.setRequestProperty("Connection", "close");
       connection.setConnectTimeout((int) timeout.toMillis());
@@ -417,7 +337,7 @@ public final class BenchCluster implements AutoCloseable {
 
   public OptionalDouble maybeMetric(int number, String name) {
     return page(number, "/metrics", LONG_CALL)
-        .orElseThrow(() -> members.get(number).failure("a member serves no metrics"))
+        .orElseThrow(() -> member(number).failure("a member serves no metrics"))
         .lines()
         .filter(line -> line.startsWith(name + " ") || line.startsWith(name + "{"))
         .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
@@ -429,9 +349,9 @@ public final class BenchCluster implements AutoCloseable {
     long deadline = System.nanoTime() + POLL_TIMEOUT.toNanos();
     for (int number = 0; number < members.size(); number++) {
       while (page(number, "/readyz", LONG_CALL).isEmpty()) {
-        members.get(number).checkAlive();
+        member(number).checkAlive();
         if (System.nanoTime() > deadline) {
-          throw members.get(number).failure("a member stays unready");
+          throw member(number).failure("a member stays unready");
         }
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(250));
       }
@@ -442,7 +362,7 @@ public final class BenchCluster implements AutoCloseable {
   public void saveLogs(Path prefix) {
     try {
       for (int number = 0; number < members.size(); number++) {
-        Files.write(Path.of(prefix + "-m" + number + ".log"), members.get(number).output());
+        Files.write(Path.of(prefix + "-m" + number + ".log"), member(number).output());
       }
     } catch (IOException e) {
       throw new UncheckedIOException("cannot save the logs as " + prefix, e);
@@ -505,7 +425,7 @@ public final class BenchCluster implements AutoCloseable {
       return;
     }
     removed = true;
-    members.forEach(ServerProcess::kill);
+    super.close();
     delete(directory);
   }
 

@@ -1,5 +1,8 @@
 package io.kvorum.bench.cluster;
 
+import io.kvorum.node.client.ClientEndpoint;
+import io.kvorum.testkit.Certificates;
+import io.kvorum.testkit.LocalMember;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -11,9 +14,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/// A member's [Program], with its CPU time, memory and writes.
-public final class ServerProcess {
+/// A member of a benchmark, with its CPU time, memory and writes.
+public final class ServerProcess extends LocalMember {
+
+  /// Enough for ten minutes of a Kubernetes' history at 130,000 nodes.
+  private static final long QUOTA_BYTES = 32L << 30;
 
   private static final int LOG_LINES_SHOWN = 15;
   static final Duration EXIT_BOUND = Duration.ofMinutes(30);
@@ -23,18 +30,19 @@ public final class ServerProcess {
   private static final int MAX_IDLE_POLLS = 30_000;
   private static final int PAGE_BYTES = 4096;
 
+  private final SystemUnderTest system;
   private final Program.Launch launch;
   private final Map<Path, Long> compilerNanos = new HashMap<>();
-  private Program process;
   private long writtenBytes;
   private long dirtiedBefore;
   private long boundBefore;
   private long sentBefore;
 
-  /// Starts the process.
-  ServerProcess(List<String> command) {
-    launch = launch(command);
-    process = launch.start();
+  ServerProcess(
+      SystemUnderTest system, String name, Path directory, @Nullable Certificates certificates) {
+    super(name, directory, certificates);
+    this.system = system;
+    launch = launch(system.command());
   }
 
   /// The launcher's check for newer sources would distort start times.
@@ -42,23 +50,40 @@ public final class ServerProcess {
     return Program.command(command).asShipped().environment("KVORUM_BUILD", "skip");
   }
 
-  /// Starts the process again after it has exited.
-  void start() {
-    process = launch.start();
+  /// Starts it for the first time.
+  void join(String cluster, String state) {
+    start(
+        launch
+            .with(flags(cluster, state).toArray(String[]::new))
+            .with("--listen-metrics-urls=" + metricsUrl(), "--quota-backend-bytes=" + QUOTA_BYTES));
+  }
+
+  /// Starts it again with the same flags.
+  void restart() {
+    start(launch);
+  }
+
+  @Override
+  protected String peerScheme() {
+    return system.signsPeerCertificates() ? "https://" : scheme();
+  }
+
+  public ClientEndpoint clientEndpoint() {
+    return new ClientEndpoint(address, CLIENT_PORT);
   }
 
   /// Fails with the tail of the log if the process has exited.
   public void checkAlive() {
-    if (!process.isAlive()) {
-      throw failure("a member exited with code " + process.awaitExit(EXIT_BOUND));
+    if (!program().isAlive()) {
+      throw failure("a member exited with code " + program().awaitExit(EXIT_BOUND));
     }
   }
 
   /// The exit code and the tail of the log, if the process has exited by then.
   public Optional<String> exitWithin(Duration wait) {
-    return process.endsWithin(wait)
+    return program().endsWithin(wait)
         ? Optional.ofNullable(
-            failure("it exited with code " + process.awaitExit(EXIT_BOUND)).getMessage())
+            failure("it exited with code " + program().awaitExit(EXIT_BOUND)).getMessage())
         : Optional.empty();
   }
 
@@ -68,18 +93,14 @@ public final class ServerProcess {
     return new IllegalStateException(what + "; its log ends with:\n" + String.join("\n", tail));
   }
 
-  public long pid() {
-    return process.pid();
-  }
-
   List<String> output() {
-    return (process.output() + process.errors()).lines().toList();
+    return (program().output() + program().errors()).lines().toList();
   }
 
   /// User and system time of all its threads so far.
   public double cpuSeconds() {
     checkAlive();
-    return CpuClock.seconds(process.pid());
+    return CpuClock.seconds(program().pid());
   }
 
   /// The CPU time of the load generator so far.
@@ -89,10 +110,10 @@ public final class ServerProcess {
 
   /// Waits for that long, and then until its background work is done, or for about two minutes.
   public void awaitIdle(Duration least) {
-    boolean _ = process.endsWithin(least);
+    boolean _ = program().endsWithin(least);
     for (int poll = 0; poll < MAX_IDLE_POLLS; poll++) {
       double before = cpuSeconds();
-      if (!process.endsWithin(IDLE_WINDOW)
+      if (!program().endsWithin(IDLE_WINDOW)
           && cpuSeconds() - before < IDLE_CPU_SECONDS
           && isAsleep()) {
         return;
@@ -103,7 +124,7 @@ public final class ServerProcess {
   /// A thread that waits for a core or the disk uses no CPU time, but has work left. This also
   /// notes the time of the compilers' threads.
   private boolean isAsleep() {
-    try (Stream<Path> threads = Files.list(Path.of("/proc/" + process.pid() + "/task"))) {
+    try (Stream<Path> threads = Files.list(Path.of("/proc/" + program().pid() + "/task"))) {
       boolean asleep = true;
       for (Path thread : threads.toList()) {
         String status = Files.readString(thread.resolve("stat"));
@@ -147,7 +168,7 @@ public final class ServerProcess {
 
   private long procValue(String file, String label) {
     checkAlive();
-    return read(Path.of("/proc/" + process.pid()).resolve(file)).stream()
+    return read(Path.of("/proc/" + program().pid()).resolve(file)).stream()
         .filter(line -> line.startsWith(label))
         .mapToLong(line -> Long.parseLong(line.replaceAll("\\D+", "")))
         .sum();
@@ -163,12 +184,7 @@ public final class ServerProcess {
 
   /// Sends SIGTERM and waits for the exit.
   public void stop() {
-    process.signal("TERM");
-    int _ = process.awaitExit(EXIT_BOUND);
-  }
-
-  /// Sends SIGKILL and waits for the exit.
-  public void kill() {
-    process.close();
+    program().signal("TERM");
+    int _ = program().awaitExit(EXIT_BOUND);
   }
 }

@@ -1,6 +1,5 @@
 package io.kvorum.bench.cluster;
 
-import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.testkit.Program;
 import io.kvorum.testkit.ProjectRoot;
 import java.nio.file.Files;
@@ -71,12 +70,8 @@ public record SystemUnderTest(
     return version.startsWith("Kvorum");
   }
 
-  String clientUrl(ClientEndpoint endpoint) {
-    return (tls ? "https://" : "http://") + endpoint.authority();
-  }
-
-  String peerUrl(int port) {
-    return (tls || command.contains(PEER_TLS) ? "https" : "http") + "://127.0.0.1:" + port;
+  boolean signsPeerCertificates() {
+    return command.contains(PEER_TLS);
   }
 
   /// `etcd` (the tests' reference), `kvorum` (of this project), `NAME=PROGRAM`, or `NAME=CHECKOUT`

@@ -107,7 +107,7 @@ final class Contender {
 
   /// Connects a load to all members. `e2e/go/etcd/load.go` explains its words.
   GoLoad connect(String load) {
-    return new GoLoad(load, cluster().clientFlags());
+    return new GoLoad(load, cluster());
   }
 
   /// Runs a load, in which no call may fail.

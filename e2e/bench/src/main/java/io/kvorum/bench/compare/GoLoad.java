@@ -2,8 +2,8 @@ package io.kvorum.bench.compare;
 
 import io.kvorum.bench.cluster.BenchCluster;
 import io.kvorum.bench.cluster.GoProgram;
+import io.kvorum.bench.cluster.ServerProcess;
 import io.kvorum.bench.results.LoadResult;
-import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.testkit.Pacing;
 import io.kvorum.testkit.Program;
 import java.time.Duration;
@@ -15,9 +15,10 @@ final class GoLoad implements AutoCloseable {
   private final GoProgram client;
 
   /// The load's own flags override those of the cluster.
-  GoLoad(String load, List<String> clusterFlags) {
+  GoLoad(String load, BenchCluster cluster) {
     var words = new ArrayList<>(List.of(load.split(" ", -1)));
-    words.addAll(1, clusterFlags);
+    words.add(1, "--endpoints=" + cluster.endpoints());
+    words.addAll(1, cluster.flags());
     client = new GoProgram(Program.command(words).under("goclient", "load"));
   }
 
@@ -38,8 +39,8 @@ final class GoLoad implements AutoCloseable {
   }
 
   /// Sends further calls only to these members.
-  void route(List<ClientEndpoint> members) {
-    client.writeLine(BenchCluster.addresses(members));
+  void route(List<ServerProcess> members) {
+    client.writeLine(String.join(",", members.stream().map(ServerProcess::endpoint).toList()));
     String _ = client.readLine();
   }
 

@@ -45,7 +45,7 @@ final class LargeCases {
   }
 
   private static void far(Contender on) {
-    ClientEndpoint member = on.cluster().endpoints().getFirst();
+    ClientEndpoint member = on.cluster().member(0).clientEndpoint();
     try (var link = LinkProxy.to(member.host(), member.port(), Duration.ofMillis(100), 0)) {
       on.measure(
           "puts of 1 MB at a round trip of 100 ms",
@@ -75,10 +75,10 @@ final class LargeCases {
 
   private static void recover(Contender on, String heading) {
     BenchCluster cluster = on.cluster();
-    cluster.member(0).kill();
+    cluster.member(0).program().kill();
     on.addSeconds(heading + "restart after kill -9", cluster.restart(0));
     on.addSeconds(heading + "snapshot save", cluster.saveSnapshot());
-    cluster.member(0).kill();
+    cluster.member(0).program().kill();
     on.addSeconds(heading + "restore", cluster.restoreSnapshot());
   }
 
@@ -111,12 +111,12 @@ final class LargeCases {
         () -> {
           for (int round = 0; round < on.work(10); round++) {
             on.run(batches + " -total=" + Math.ceilDiv(objects, 100 * 100));
-            cluster.etcdctl("compact", "--physical", Long.toString(cluster.compact(0)));
+            cluster.succeed("compact", "--physical", Long.toString(cluster.compact(0)));
             // Rounds must not share their background work: real ones are five minutes apart.
             cluster.member(0).awaitIdle(Duration.ZERO);
           }
         });
-    step(on, "hash", () -> cluster.etcdctl("endpoint", "hashkv"));
+    step(on, "hash", () -> cluster.succeed("endpoint", "hashkv"));
     recover(on, "large: ");
     addMember(on, "large: new member caught up");
   }

@@ -5,6 +5,7 @@ import io.kvorum.bench.results.BenchMetric;
 import io.kvorum.bench.results.LoadResult;
 import io.kvorum.testkit.Pacing;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -39,11 +40,17 @@ final class RestartCases {
 
   private static void powerCut(Contender on) {
     on.run("batch -fill -keys=10 -batch=10");
-    IntStream.range(0, 3).forEach(member -> on.cluster().member(member).kill());
+    IntStream.range(0, 3).forEach(member -> on.cluster().member(member).program().kill());
     addStart(on, "restart of all members to first read", on.cluster().restart(0, 1, 2));
     String calls = "update,get,put,list,update,get,grant,watch";
+    long begun = System.nanoTime();
     try (GoLoad load = on.connect(calls + " -clients=8 -keys=10 -batch=10 -timeout=200ms")) {
-      on.add("the first 4 s after that restart", load.runFor(on.time(4)).figures());
+      // Connecting counts, because the members warm up meanwhile.
+      long connectNanos = System.nanoTime() - begun;
+      LoadResult result = load.runFor(on.time(4).minusNanos(connectNanos));
+      var figures = new EnumMap<>(result.figures());
+      figures.put(BenchMetric.RATE, result.answered() / (connectNanos / 1e9 + result.seconds()));
+      on.add("the first 4 s after that restart", figures);
     }
   }
 
@@ -52,7 +59,7 @@ final class RestartCases {
     int leader = on.cluster().indexOfLeader();
     try (GoLoad waiting = on.connect(puts + 6)) {
       on.run(puts + on.work(300));
-      on.cluster().member(leader).kill();
+      on.cluster().member(leader).program().kill();
       on.addSeconds(
           "failover after kill -9 of the leader", waiting.run().checked().p50Millis() / 1e3);
     }
@@ -62,7 +69,7 @@ final class RestartCases {
   private static void returningClients(Contender on) {
     try (GoLoad load =
         on.connect("put -total=1 -retry -conns=%1$d -watchers=%1$d".formatted(on.data(2_000)))) {
-      on.cluster().member(0).kill();
+      on.cluster().member(0).program().kill();
       load.begin();
       double _ = on.cluster().restart(0);
       addStart(on, "all clients served after kill -9", load.result().checked().seconds());
@@ -76,13 +83,13 @@ final class RestartCases {
     try (GoLoad load =
         on.connect("put -rate=1000 -keys=10000 -clients=" + on.data(1_000)).begin()) {
       for (int member = 0; member < 3; member++) {
-        var others = new ArrayList<>(cluster.endpoints());
+        var others = new ArrayList<>(cluster.members());
         others.remove(member);
         load.route(others);
         cluster.member(member).stop();
         double _ = cluster.restart(member);
         cluster.awaitReady();
-        load.route(cluster.endpoints());
+        load.route(cluster.members());
         Pacing.pause(on.time(3));
       }
       LoadResult result = load.end();

@@ -48,12 +48,12 @@ final class SharingCases {
   static void addUsers(Contender on) {
     BenchCluster cluster = on.cluster();
     for (String name : List.of("root", "a", "b")) {
-      cluster.etcdctl("role", "add", name);
-      cluster.etcdctl("role", "grant-permission", name, "readwrite", "a", "z");
-      cluster.etcdctl("user", "add", name + ":bench");
-      cluster.etcdctl("user", "grant-role", name, name);
+      cluster.succeed("role", "add", name);
+      cluster.succeed("role", "grant-permission", name, "readwrite", "a", "z");
+      cluster.succeed("user", "add", name + ":bench");
+      cluster.succeed("user", "grant-role", name, name);
     }
-    cluster.etcdctl("auth", "enable");
+    cluster.succeed("auth", "enable");
   }
 
   private static Case secondUser(String name, String call) {

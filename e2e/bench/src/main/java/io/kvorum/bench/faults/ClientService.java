@@ -1,6 +1,8 @@
 package io.kvorum.bench.faults;
 
 import io.kvorum.bench.cluster.BenchCluster;
+import io.kvorum.testkit.LocalMember;
+import io.kvorum.testkit.Loopback;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,10 +21,8 @@ final class ClientService implements AutoCloseable {
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(6);
   private static final int FAILURE_THRESHOLD = 3;
 
-  private static final String HOST = "127.0.0.2";
-
   private final BenchCluster cluster;
-  private final int port;
+  private final String host = Loopback.next(LocalMember.CLIENT_PORT);
   private final AtomicIntegerArray failures = new AtomicIntegerArray(3);
   private final ExecutorService probes = Executors.newVirtualThreadPerTaskExecutor();
   private List<Integer> routed = List.of();
@@ -30,13 +30,12 @@ final class ClientService implements AutoCloseable {
   /// Until the first [#followReadiness], every connection goes to one member.
   ClientService(BenchCluster cluster, int first) throws IOException {
     this.cluster = cluster;
-    port = cluster.endpoints().getFirst().port();
     route(List.of(first));
     IntStream.range(0, 3).forEach(member -> probes.execute(() -> probe(member)));
   }
 
   String address() {
-    return HOST + ":" + port;
+    return host + ":" + LocalMember.CLIENT_PORT;
   }
 
   /// Returns the members that now get connections.
@@ -55,9 +54,9 @@ final class ClientService implements AutoCloseable {
       int left = members.size() - rules.size();
       rules.add(
           "ip daddr %s tcp dport %d numgen random mod %d 0 dnat to %s"
-              .formatted(HOST, port, left, cluster.endpoints().get(member).authority()));
+              .formatted(host, LocalMember.CLIENT_PORT, left, cluster.member(member).endpoint()));
     }
-    Firewall.replace("service" + port, "nat hook output", rules);
+    Firewall.replace("service" + host, "nat hook output", rules);
     routed = members;
   }
 

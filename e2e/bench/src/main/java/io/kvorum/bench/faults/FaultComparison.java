@@ -72,7 +72,7 @@ public record FaultComparison(List<SystemUnderTest> systems, int seconds, Path d
     warmUp(cluster);
     int victim = (cluster.indexOfLeader() + (onLeader ? 0 : 1)) % 3;
     String role = onLeader ? "leader" : "follower";
-    String address = cluster.endpoints().get(victim).authority();
+    String address = cluster.member(victim).endpoint();
     Path log = directory.resolve(name + "-" + role);
     try (var service = new ClientService(cluster, victim);
         var client = connect(service.address());
@@ -106,8 +106,8 @@ public record FaultComparison(List<SystemUnderTest> systems, int seconds, Path d
   }
 
   private static void warmUp(BenchCluster cluster) {
-    for (var endpoint : cluster.endpoints()) {
-      try (GoProgram client = connect(endpoint.authority())) {
+    for (var member : cluster.members()) {
+      try (GoProgram client = connect(member.endpoint())) {
         client.writeLine(Integer.toString(WARM_UP_SECONDS));
         var _ = client.result(Experience.class);
       }

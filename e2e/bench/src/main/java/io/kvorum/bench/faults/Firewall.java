@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/// The nftables rules of this program's own network namespace. All members share one address, so
-/// each runs with a group ID of its own, which marks the connections that it opens.
+/// The nftables rules of this program's own network namespace. All members dial from one address,
+/// so each runs with a group ID of its own, which marks the connections that it opens.
 final class Firewall {
 
   private static final int FIRST_GROUP = 60_000;

@@ -1,16 +1,16 @@
 package io.kvorum.bench.faults;
 
 import io.kvorum.bench.cluster.BenchCluster;
+import io.kvorum.testkit.LocalMember;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// A fault in a cluster of three, until it is closed. It uses only process IDs and ports, so it is
-/// the same for every store.
+/// A fault in a cluster of three, until it is closed. It uses only process IDs and addresses, so it
+/// is the same for every store.
 final class Injection implements AutoCloseable {
 
   private static final String SLOW_SYNC = "300ms";
@@ -29,13 +29,13 @@ final class Injection implements AutoCloseable {
   }
 
   void begin(Fault fault, int victim) throws IOException {
-    IntUnaryOperator peer = cluster::peerPort;
-    IntUnaryOperator client = member -> cluster.endpoints().get(member).port();
+    int peer = LocalMember.PEER_PORT;
+    int client = LocalMember.CLIENT_PORT;
     switch (fault) {
       case PARTITION -> drop(links(victim, peer));
       case FULL_PARTITION -> drop(Stream.concat(links(victim, peer), links(victim, client)));
       case ONE_WAY_LINK -> drop(others(victim).flatMap(other -> packets(other, victim, peer)));
-      case BLOCKED_PEER_PORT -> drop(Stream.of("tcp dport " + cluster.peerPort(victim)));
+      case BLOCKED_PEER_PORT -> drop(Stream.of(destination(victim, peer)));
       case LOSSY_LINK -> drop(links(victim, peer).map(match -> match + LOSS + 20));
       case LARGE_PACKETS_LOST ->
           drop(links(victim, peer).map(match -> match + " ip length > 1400"));
@@ -56,23 +56,31 @@ final class Injection implements AutoCloseable {
     return IntStream.range(0, 3).filter(other -> other != member).boxed();
   }
 
-  private static Stream<String> links(int member, IntUnaryOperator port) {
+  private Stream<String> links(int member, int port) {
     return others(member)
         .flatMap(
             other -> Stream.concat(packets(member, other, port), packets(other, member, port)));
   }
 
   /// Matches what one member sends to another, whichever has opened the connection.
-  private static Stream<String> packets(int from, int to, IntUnaryOperator port) {
+  private Stream<String> packets(int from, int to, int port) {
     return Stream.of(
-        Firewall.openedBy(from) + " tcp dport " + port.applyAsInt(to),
-        Firewall.openedBy(to) + " tcp sport " + port.applyAsInt(from));
+        Firewall.openedBy(from) + " " + destination(to, port),
+        Firewall.openedBy(to)
+            + " ip saddr "
+            + cluster.member(from).address()
+            + " tcp sport "
+            + port);
+  }
+
+  private String destination(int member, int port) {
+    return "ip daddr " + cluster.member(member).address() + " tcp dport " + port;
   }
 
   /// Drops on arrival. The sender's TCP would learn of a drop on the way out.
   private void drop(Stream<String> matches) throws IOException {
     Firewall.replace(
-        "fault" + cluster.peerPort(0),
+        "fault" + cluster.member(0).address(),
         "filter hook input",
         matches.map(match -> match + " drop").toList());
   }
@@ -80,7 +88,7 @@ final class Injection implements AutoCloseable {
   /// Marks packets for the delay line.
   private void delay(Stream<String> matches) throws IOException {
     Firewall.replace(
-        "delay" + cluster.peerPort(0),
+        "delay" + cluster.member(0).address(),
         "route hook output",
         matches.map(match -> match + " meta mark set 1").toList());
   }
@@ -93,7 +101,7 @@ final class Injection implements AutoCloseable {
   }
 
   private String pid(int member) {
-    return Long.toString(cluster.member(member).pid());
+    return Long.toString(cluster.member(member).program().pid());
   }
 
   private void start(String... command) throws IOException {

@@ -46,7 +46,8 @@ public record KubernetesRun(
       Progress.say(system.name() + ": " + description);
       try (var cluster = new BenchCluster(system.sizedFor(MEMORY_BYTES), members, directory)) {
         all.add(
-            new TrialSeries(this, cluster.endpoints(), cluster.security(), Optional.of(cluster))
+            new TrialSeries(
+                    this, cluster.clientEndpoints(), cluster.security(), Optional.of(cluster))
                 .run(system.name(), description));
       }
     }

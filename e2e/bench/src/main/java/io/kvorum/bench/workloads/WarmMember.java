@@ -125,7 +125,7 @@ final class WarmMember implements AutoCloseable {
     Duration timeout =
         LEAST_TIMEOUT.plus(LoadPlan.seconds(TIMEOUT_PER_ESTIMATE * Estimate.seconds(workload)));
     Step current = steps.getFirst();
-    try (var calls = new Calls(workload, running.endpoints().getFirst(), timeout)) {
+    try (var calls = new Calls(workload, running.member(0).clientEndpoint(), timeout)) {
       var client = new WorkloadClient(workload, calls);
       for (Step step : steps) {
         current = step;

@@ -98,7 +98,7 @@ class KubernetesTrialIT {
     var run =
         new KubernetesRun(
             NODES, false, Duration.ZERO, Duration.ofSeconds(1), Duration.ofSeconds(1));
-    assertThatThrownBy(() -> run.onEndpoints(cluster.endpoints(), cluster.security()))
+    assertThatThrownBy(() -> run.onEndpoints(cluster.clientEndpoints(), cluster.security()))
         .hasMessageContaining("needs an empty store");
   }
 

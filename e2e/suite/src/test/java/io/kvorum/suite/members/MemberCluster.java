@@ -3,33 +3,24 @@ package io.kvorum.suite.members;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.Certificates;
-import io.kvorum.testkit.Program;
-import java.nio.charset.StandardCharsets;
+import io.kvorum.testkit.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// A cluster of member processes, with etcdctl as its client.
-public final class MemberCluster implements AutoCloseable {
+/// The cluster of a test.
+public final class MemberCluster extends LocalCluster<MemberProcess> {
 
-  private static final Duration COMMAND_BOUND = Duration.ofMinutes(2);
+  private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(1);
 
   private static final int LAST_WORDS = 4_000;
 
   private final Product product;
   private final Path directory;
   private final @Nullable Certificates certificates;
-  private final List<MemberProcess> members = new ArrayList<>();
-
-  /// Whose certificate etcdctl shows, where one is asked for.
-  private String shown = "client";
-
-  /// Who etcdctl says it is.
-  private List<String> identity = List.of();
 
   public MemberCluster(Product product, Path directory, int size) {
     this(product, directory, size, null, product.isReachedThroughProxies());
@@ -41,6 +32,7 @@ public final class MemberCluster implements AutoCloseable {
       int size,
       @Nullable Certificates certificates,
       boolean proxied) {
+    super(COMMAND_TIMEOUT);
     this.product = product;
     this.directory = directory;
     this.certificates = certificates;
@@ -83,31 +75,11 @@ public final class MemberCluster implements AutoCloseable {
     return this;
   }
 
-  public List<MemberProcess> members() {
-    return members;
-  }
-
-  public MemberProcess member(int index) {
-    return members.get(index);
-  }
-
   /// A member that is not part of the cluster yet.
   MemberProcess newMember(String name) {
     var member = new MemberProcess(product, name, directory);
     members.add(member);
     return member;
-  }
-
-  /// `infra0=http://...,infra1=http://...`
-  public String initialCluster() {
-    return members.stream()
-        .map(member -> member.name() + "=" + member.peerUrl())
-        .collect(Collectors.joining(","));
-  }
-
-  /// All client endpoints, as `--endpoints` takes them.
-  public String endpoints() {
-    return members.stream().map(MemberProcess::endpoint).collect(Collectors.joining(","));
   }
 
   /// Starts all members as a new cluster, or again on the data they have.
@@ -138,68 +110,8 @@ public final class MemberCluster implements AutoCloseable {
         .collect(Collectors.joining("\n"));
   }
 
-  /// Runs etcdctl against all members.
-  public Program.Result etcdctl(String... arguments) {
-    return feed("", arguments);
-  }
-
-  Program.Result feed(String input, String... arguments) {
-    return command(arguments).run(input.getBytes(StandardCharsets.UTF_8), COMMAND_BOUND);
-  }
-
-  /// etcdctl against all members, to be started.
-  Program.Launch command(String... arguments) {
-    return commandAt(endpoints(), arguments);
-  }
-
-  private Program.Launch commandAt(String endpoints, String... arguments) {
-    return Program.command(
-            "etcdctl", "--endpoints=" + endpoints, "--command-timeout=60s", "--dial-timeout=60s")
-        .with(flags().toArray(String[]::new))
-        .with(arguments);
-  }
-
-  /// From now on etcdctl shows this certificate, if one is asked for, and has these flags.
-  public void identify(String certificate, String... flags) {
-    shown = certificate;
-    identity = List.of(flags);
-  }
-
-  /// What every etcdctl says of itself.
-  List<String> flags() {
-    var flags = new ArrayList<String>(identity);
-    if (certificates != null) {
-      flags.add("--cacert=" + certificates.file("ca.crt"));
-      flags.add("--cert=" + certificates.file(shown + ".crt"));
-      flags.add("--key=" + certificates.file(shown + ".key"));
-    }
-    return flags;
-  }
-
-  /// The certificates of members that ask for such.
-  Optional<Certificates> certificates() {
-    return Optional.ofNullable(certificates);
-  }
-
-  /// Runs etcdctl, which must succeed, and gives what it printed.
-  public String succeed(String... arguments) {
-    return output(etcdctl(arguments), arguments);
-  }
-
-  /// As above, against one member.
-  public String succeedAt(String endpoint, String... arguments) {
-    return output(commandAt(endpoint, arguments).run(COMMAND_BOUND), arguments);
-  }
-
-  private static String output(Program.Result result, String... arguments) {
-    assertThat(result.exitCode())
-        .as("%s: %s%s", List.of(arguments), result.output(), result.errors())
-        .isZero();
-    return result.output();
-  }
-
   @Override
-  public void close() {
-    members.forEach(MemberProcess::close);
+  protected Optional<Certificates> certificates() {
+    return Optional.ofNullable(certificates);
   }
 }

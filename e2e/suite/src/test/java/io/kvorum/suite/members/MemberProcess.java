@@ -2,11 +2,8 @@ package io.kvorum.suite.members;
 
 import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Http;
-import io.kvorum.testkit.Loopback;
+import io.kvorum.testkit.LocalMember;
 import io.kvorum.testkit.Program;
-import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -14,15 +11,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// One member: its name, its own loopback address with the standard ports, its directory, and its
-/// process while it runs.
-public final class MemberProcess implements AutoCloseable {
-
-  public static final int CLIENT_PORT = 2379;
-  public static final int PEER_PORT = 2380;
-  public static final int METRICS_PORT = 2381;
+/// A member of a test. It may have a proxy before it, or a name by which its peers find it.
+public final class MemberProcess extends LocalMember {
 
   /// A name that the certificate of every member has.
   static final String ANY = "member";
@@ -34,12 +27,8 @@ public final class MemberProcess implements AutoCloseable {
   private static final String UNLISTED = "--advertise-client-url=";
 
   static final Duration START_BOUND = Duration.ofMinutes(3);
-  private static final int CONNECT_MILLIS = 1_000;
 
   private final Product product;
-  private final String name;
-  private final String address = Loopback.next(CLIENT_PORT, PEER_PORT, METRICS_PORT);
-  private final Path directory;
 
   /// Where the other members find it: its own address, or a name.
   private String peerHost;
@@ -47,9 +36,7 @@ public final class MemberProcess implements AutoCloseable {
   /// What its certificate has besides the usual names, each after a comma.
   private String moreNames = "";
 
-  private final @Nullable Certificates certificates;
   private final @Nullable ProxyProcess proxy;
-  private @Nullable Program program;
   private boolean heapIsSmall;
 
   MemberProcess(Product product, String name, Path directory) {
@@ -65,65 +52,32 @@ public final class MemberProcess implements AutoCloseable {
       Path directory,
       @Nullable Certificates certificates,
       boolean proxied) {
+    super(name, directory, certificates);
     this.proxy = proxied ? new ProxyProcess(directory) : null;
     this.product = product;
-    this.certificates = certificates;
-    this.name = name;
-    this.directory = directory;
     this.peerHost = address;
-  }
-
-  private MemberProcess(String name, Path directory, String peerHost) {
-    this.proxy = null;
-    this.product = Product.KVORUM;
-    this.certificates = null;
-    this.name = name;
-    this.directory = directory;
-    this.peerHost = peerHost;
   }
 
   /// A member that the others find by a name.
   public static MemberProcess named(String name, Path directory, String peerHost) {
-    return new MemberProcess(name, directory, peerHost);
+    var member = new MemberProcess(Product.KVORUM, name, directory, null, false);
+    member.peerHost = peerHost;
+    return member;
   }
 
-  public String name() {
-    return name;
-  }
-
-  public String address() {
-    return address;
-  }
-
-  /// Where clients reach it.
+  @Override
   public String endpoint() {
     return proxy == null ? ownEndpoint() : proxy.endpoint();
   }
 
-  private String ownEndpoint() {
-    return address + ":" + CLIENT_PORT;
-  }
-
-  String clientUrl() {
-    return scheme() + endpoint();
-  }
-
-  /// Where it tells the others to find it.
+  @Override
   public String peerUrl() {
     return scheme() + peerHost + ":" + PEER_PORT;
-  }
-
-  private String scheme() {
-    return certificates == null ? "http://" : "https://";
   }
 
   /// Where it says in plaintext how it is.
   public String healthUrl() {
     return certificates == null ? scheme() + ownEndpoint() : metricsUrl();
-  }
-
-  private String metricsUrl() {
-    return "http://" + address + ":" + METRICS_PORT;
   }
 
   /// Has its peers find it by its name, and its clients at these addresses too. It must use TLS.
@@ -151,42 +105,16 @@ public final class MemberProcess implements AutoCloseable {
     }
   }
 
-  public Path dataDirectory() {
-    return directory.resolve(name);
-  }
-
   /// The flags of the tutorials; `dashes` is what stands before each, and joins name and value.
   public List<String> flags(String dashes, boolean joined, String cluster, String state) {
-    var flags = new ArrayList<String>();
-    add(flags, dashes, joined, "name", name);
-    add(flags, dashes, joined, "data-dir", dataDirectory().toString());
-    add(flags, dashes, joined, "listen-client-urls", scheme() + ownEndpoint());
-    add(flags, dashes, joined, "advertise-client-urls", clientUrl());
-    add(flags, dashes, joined, "listen-peer-urls", scheme() + address + ":" + PEER_PORT);
-    add(flags, dashes, joined, "initial-advertise-peer-urls", peerUrl());
-    add(flags, dashes, joined, "initial-cluster", cluster);
-    add(flags, dashes, joined, "initial-cluster-state", state);
-    add(flags, dashes, joined, "initial-cluster-token", "suite");
+    var flags = new ArrayList<>(flags(cluster, state));
     if (certificates != null) {
-      add(flags, dashes, joined, "listen-metrics-urls", metricsUrl());
-      for (String plane : List.of("", "peer-")) {
-        add(flags, dashes, joined, plane + "cert-file", certificates.file(name + ".crt"));
-        add(flags, dashes, joined, plane + "key-file", certificates.file(name + ".key"));
-        add(flags, dashes, joined, plane + "trusted-ca-file", certificates.file("ca.crt"));
-        flags.add(dashes + plane + "client-cert-auth");
-      }
+      flags.add("--listen-metrics-urls=" + metricsUrl());
     }
-    return flags;
-  }
-
-  private static void add(
-      List<String> flags, String dashes, boolean joined, String name, String value) {
-    if (joined) {
-      flags.add(dashes + name + "=" + value);
-    } else {
-      flags.add(dashes + name);
-      flags.add(value);
-    }
+    return flags.stream()
+        .map(flag -> flag.replaceFirst("--", dashes))
+        .flatMap(flag -> joined ? Stream.of(flag) : Stream.of(flag.split("=", 2)))
+        .toList();
   }
 
   /// From its next start on it has a heap of 256 MiB, however large the machine is.
@@ -205,9 +133,9 @@ public final class MemberProcess implements AutoCloseable {
     start(launch().with(flags("--", true, cluster, state).toArray(String[]::new)).with(more));
   }
 
+  @Override
   public void start(Program.Launch launch) {
-    close();
-    program = launch.start();
+    super.start(launch);
     if (proxy != null) {
       proxy.launch(
           ownEndpoint(),
@@ -215,13 +143,6 @@ public final class MemberProcess implements AutoCloseable {
               ? new String[] {UNLISTED}
               : ProxyProcess.tls(certificates, name, name + DIALLING, UNLISTED));
     }
-  }
-
-  public Program program() {
-    if (program == null) {
-      throw new IllegalStateException(name + " was not started");
-    }
-    return program;
   }
 
   /// Delays each sync of its log, such as by `300ms`, until the result is closed. Every system call
@@ -249,20 +170,9 @@ public final class MemberProcess implements AutoCloseable {
     }
   }
 
-  private boolean isOpen() {
-    try (var socket = new Socket()) {
-      socket.connect(new InetSocketAddress(address, CLIENT_PORT), CONNECT_MILLIS);
-      return true;
-    } catch (IOException closed) {
-      return false;
-    }
-  }
-
   @Override
   public void close() {
-    if (program != null) {
-      program.close();
-    }
+    super.close();
     if (proxy != null) {
       proxy.close();
     }
