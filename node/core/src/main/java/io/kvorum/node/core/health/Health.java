@@ -61,7 +61,6 @@ public final class Health {
 
   private Readings readings = new Readings(0, 0, 0, 0, false);
   private MemberId leader = MemberId.NONE;
-  private List<MemberId> voters = List.of();
   private int quorum;
   private long applied;
   private int writeBytes;
@@ -154,13 +153,10 @@ public final class Health {
     leader = situation.leader();
     applied = situation.applied();
     quorum = situation.membership().quorum();
-    if (!voters.equals(situation.membership().voters())) {
-      voters = situation.membership().voters();
-      links.keySet().retainAll(voters);
-      for (MemberId voter : voters) {
-        if (!voter.equals(self)) {
-          links.computeIfAbsent(voter, _ -> new Link(session, nowMillis));
-        }
+    links.keySet().retainAll(situation.membership().voters());
+    for (MemberId voter : situation.membership().voters()) {
+      if (!voter.equals(self)) {
+        links.computeIfAbsent(voter, _ -> new Link(session, nowMillis));
       }
     }
     // A start may end before the first heartbeat.

@@ -24,9 +24,7 @@ final class Waits {
 
   void tick(long now, long committed, long applied) {
     nowMillis = now;
-    if (committed > applied
-        && unapplied.size() < MAX_INDEXES
-        && unapplied.ceilingKey(committed) == null) {
+    if (unapplied.size() < MAX_INDEXES && unapplied.ceilingKey(committed) == null) {
       unapplied.put(committed, now);
     }
     unapplied.headMap(applied, true).clear();

@@ -82,10 +82,6 @@ public final class Replica {
   private @Nullable SnapshotOffer fetching;
   private @Nullable Snapshot fetched;
   private boolean upgradeInProgress;
-
-  /// False once [#cluster] and [#featureLevel] are known to need no upgrade.
-  private boolean mayNeedUpgrade = true;
-
   private boolean removed;
   private Verdict verdict = Verdict.HEALTHY;
 
@@ -328,7 +324,6 @@ public final class Replica {
     }
     cluster = report.cluster();
     featureLevel = report.featureLevel();
-    mayNeedUpgrade = true;
     applied(report.index());
     events.clusterChanged(cluster);
     maybeUpgradeVersions();
@@ -509,16 +504,14 @@ public final class Replica {
   }
 
   private void maybeUpgradeVersions() {
-    if (!mayNeedUpgrade || upgradeInProgress || !raft.isLeader()) {
+    if (upgradeInProgress || !raft.isLeader()) {
       return;
     }
     VersionUpgrades.next(cluster, featureLevel, publication.attributes().featureLevel())
-        .ifPresentOrElse(
-            command -> {
-              upgradeInProgress = true;
-              proposeOwn(command, leadership.term(), OwnRequest.Purpose.DUTY);
-            },
-            () -> mayNeedUpgrade = false);
+        .ifPresent(command -> {
+          upgradeInProgress = true;
+          proposeOwn(command, leadership.term(), OwnRequest.Purpose.DUTY);
+        });
   }
 
   private void proposeOwn(Command command, long onlyInTerm, OwnRequest.Purpose purpose) {

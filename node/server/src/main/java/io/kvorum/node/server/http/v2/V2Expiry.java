@@ -19,11 +19,6 @@ final class V2Expiry {
   private final LongSupplier nanosNow;
   private boolean proposed;
 
-  /// The first expiration, as of [#readAtIndex].
-  private OptionalLong next = OptionalLong.empty();
-
-  private long readAtIndex = -1;
-
   /// @param nanosNow nanoseconds since the epoch
   V2Expiry(RaftStatus raft, LatestView views, Proposer proposer, LongSupplier nanosNow) {
     this.raft = raft;
@@ -36,11 +31,9 @@ final class V2Expiry {
     if (proposed || !raft.isLeader()) {
       return;
     }
+    OptionalLong next;
     try (ReadView view = views.retain()) {
-      if (view.appliedIndex() != readAtIndex) {
-        readAtIndex = view.appliedIndex();
-        next = view.v2().nextExpiration();
-      }
+      next = view.v2().nextExpiration();
     }
     long now = nanosNow.getAsLong();
     if (next.isEmpty() || next.getAsLong() > now) {
