@@ -36,7 +36,7 @@ class PlantedBugTest {
   static long seedThatFinds(PlantedBug bug) {
     return switch (bug) {
       case NONE -> throw new IllegalArgumentException("no seed may fail without a bug");
-      case ACKNOWLEDGES_BEFORE_SYNC -> 4;
+      case ACKNOWLEDGES_BEFORE_SYNC -> 5;
       case FORGETS_VOTE -> 423;
       case ACKNOWLEDGES_UNCOMMITTED -> 2;
       case APPLIED_INDEX_AHEAD_OF_DATA -> 1;
@@ -48,7 +48,7 @@ class PlantedBugTest {
       case FOLLOWERS_SKIP_MEMBERSHIP -> 1;
       case REPEATS_COMMANDS_OF_UNKNOWN_FATE -> 10;
       case LOSES_LEASE_CHECKPOINT -> 13;
-      case RENEWS_LEASES_WITHOUT_LEADING -> 39;
+      case RENEWS_LEASES_WITHOUT_LEADING -> 61;
       case WATCH_GAP_AT_RESTORE -> 1;
       case OVERTAKES_APPLY_THREAD -> 1;
       case ANSWERS_BEFORE_PUBLISHING -> 1;
