@@ -38,13 +38,14 @@ public record ComparisonRun(
   private static void run(Scenario scenario, List<Contender> all, int warmUpRounds, int rounds) {
     try {
       all.forEach(each -> each.take(new Case("set-up", scenario.setUp()), false));
-      for (int round = -warmUpRounds; round < rounds; round++) {
-        for (Case next : scenario.cases()) {
-          for (Contender each : round % 2 == 0 ? all : all.reversed()) {
-            if (round >= 0 || each.system().isKvorum()) {
-              each.take(next, round >= 0);
-            }
-          }
+      List<Contender> cold = all.stream().filter(each -> each.system().isKvorum()).toList();
+      for (int round = 0; round < warmUpRounds; round++) {
+        scenario.cases().forEach(next -> cold.forEach(each -> each.take(next, false)));
+      }
+      // A case's rounds are adjacent, so late work of the case before disturbs only the first.
+      for (Case next : scenario.cases()) {
+        for (int round = 0; round < rounds; round++) {
+          (round % 2 == 0 ? all : all.reversed()).forEach(each -> each.take(next, true));
         }
       }
     } finally {

@@ -10,6 +10,9 @@ import java.util.List;
 final class RequestCases {
   private static final int KEYS = 100_000;
 
+  /// About one flush of RocksDB. With fewer, only some rounds would pay for one.
+  private static final int PUTS = 75_000;
+
   private record Requests(String label, String calls, int clients, int total) {
     Case in(String group, String heading, String flags) {
       String load =
@@ -25,8 +28,8 @@ final class RequestCases {
 
   private static final List<Requests> COST =
       List.of(
-          new Requests("put", "put", 1_000, 50_000),
-          new Requests("put", "put", 100, 30_000),
+          new Requests("put", "put", 1_000, PUTS),
+          new Requests("put", "put", 100, PUTS),
           new Requests("put", "put", 1, 2_000),
           new Requests("range-l", "get", 1_000, 50_000),
           new Requests("range-l", "get", 1, 3_000));
