@@ -13,9 +13,9 @@ node_flags=(
   -XX:+UnlockDiagnosticVMOptions -XX:Tier0InvokeNotifyFreqLog=5
   # C1 inlines only accessors. A young member lacks the CPU time for more.
   -XX:C1MaxInlineSize=10
-  # After 8,000 calls C2 compiles it with the cache's profile. Often the JVM cannot use that, and profiles it for 1,000 more.
+  # After 4,000 calls C2 compiles it with the cache's profile. Often the JVM cannot use that, and profiles it for 1,000 more.
   # Lower numbers take the CPU from a start. Higher ones leave a single client with slow code for minutes.
-  -XX:Tier2InvokeNotifyFreqLog=13 -XX:Tier2BackedgeNotifyFreqLog=17 -XX:Tier2ProfileDelayFactor=10 -XX:Tier4InvocationThreshold=1000
+  -XX:Tier2InvokeNotifyFreqLog=12 -XX:Tier2BackedgeNotifyFreqLog=16 -XX:Tier2ProfileDelayFactor=10 -XX:Tier4InvocationThreshold=1000
   # Map the cache at its original address: nothing is relocated, and members share its pages.
   -XX:ArchiveRelocationMode=0
   # Netty's JFR events would load the flight recorder.

@@ -66,8 +66,8 @@ final class WarmUp implements AutoCloseable {
   /// A process with a smaller heap has no memory for two more members.
   private static final long MIN_HEAP_BYTES = 320 << 20;
 
-  /// Code is optimised after 9,000 calls, and much of it runs once per batch.
-  private static final long MIN_ROUNDS = 9_000;
+  /// Code is optimised after 5,000 calls, and much of it runs once per batch.
+  private static final long MIN_ROUNDS = 5_000;
 
   /// The compilers are done if they work for less than this in a second.
   private static final long QUIET_MILLIS = 250;
