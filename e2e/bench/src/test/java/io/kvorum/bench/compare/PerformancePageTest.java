@@ -29,18 +29,16 @@ import org.junit.jupiter.api.Test;
 class PerformancePageTest {
   private static final Path ROOT = ProjectRoot.find();
   private static final Path RESULTS = ROOT.resolve("docs/use/performance");
-  private static final String REQUESTS = "(.* c\\d+|watch, one key)";
-  private static final String READS = "(range.*), 3 members";
-  private static final String WRITES = "(put c.*|txn.*), 3 members";
+  private static final String READS = "(.*range.*), 3 members";
+  private static final String WRITES = "(.*put c.*), 3 members";
   private static final String RESTART = "1,000,000 keys: (restart).*";
 
   @Test
   void plots_showTheResults() {
-    plot("rate-3", "compare", REQUESTS + ", 3 members", RATE);
-    plot("rate-1", "compare", REQUESTS + ", 1 member", RATE);
-    plot("latency", "compare", "(.* c\\d+|watch.*), 3 members", P99);
-    plot("cpu", "compare", "(put c.*|.* c100|watch.*), 3 members", CPU);
-    plot("memory", "compare", "(put c.*|1,000,000 keys: load.*)", RESIDENT);
+    plot("rate-3", "cost", "(.* c\\d+), 3 members", RATE);
+    plot("latency", "cost", "(.* c\\d+|watch.*), 3 members", P99);
+    plot("cpu", "cost", "(.* c\\d+|watch.*), 3 members", CPU);
+    plot("memory", "cost", "(put c.*|an idle member), 3 members", RESIDENT);
     plot("start", "compare", "(fresh start.*)", SECONDS);
     plot("first-puts", "compare", "(puts in second.*)", RATE);
     plot("recovery", "compare", "((failover|fourth|rolling|all clients).*), \\d members?", SECONDS);
@@ -51,13 +49,13 @@ class PerformancePageTest {
 
   @Test
   void summary_showsTheResults() throws IOException {
-    summary("Puts a second, 100 clients", "compare", "(put c100), 3 members", RATE);
-    summary("Reads a second, 100 clients", "compare", "(range-l c100), 3 members", RATE);
-    summary("Puts a second, one client", "compare", "(put c1), 3 members", RATE);
+    summary("Puts a second, 100 clients", "cost", "(put c100), 3 members", RATE);
+    summary("Reads a second, 1,000 clients", "cost", "(range-l c1000), 3 members", RATE);
+    summary("Puts a second, one client", "cost", "(put c1), 3 members", RATE);
     summary("Failover, seconds", "compare", "(failover).*", SECONDS);
     summary("First start, seconds", "compare", "(fresh start).*, 3 members", SECONDS);
-    summary("Idle CPU of a member, millicores", "idle", "an (idle).*", MILLICORES);
-    summary("Idle memory of a member, MB", "idle", "an (idle).*", RESIDENT);
+    summary("Idle CPU of a member, millicores", "cost", "an (idle).*", MILLICORES);
+    summary("Idle memory of a member, MB", "cost", "an (idle).*", RESIDENT);
     summary("Restart with a million keys, seconds", "compare", RESTART, SECONDS);
     summary(
         "Restore of a million keys, seconds", "compare", "1,000,000 keys: (restore).*", SECONDS);
@@ -95,7 +93,7 @@ class PerformancePageTest {
   /// The lowest and the highest ratio of throughput.
   private static String span(String cases) {
     var ratios =
-        rows("compare", cases, RATE).stream().mapToDouble(RatioPlot.Row::ratio).summaryStatistics();
+        rows("cost", cases, RATE).stream().mapToDouble(RatioPlot.Row::ratio).summaryStatistics();
     return String.format(Locale.ROOT, "%.1f to %.1f", ratios.getMin(), ratios.getMax());
   }
 

@@ -9,8 +9,8 @@ import java.util.TreeMap;
 /// Sends Raft's messages, but holds back a busy leader's [Message.Commit]. The next append carries
 /// the commit index anyway, which saves the follower a message and a wake-up.
 ///
-/// This only delays or drops messages, as a network may. A commit that a client of the follower
-/// waits for is sent at once.
+/// This only delays or drops messages, as a network may. A commit that a write or a read at the
+/// follower waits for is sent at once. Its watchers may wait until [#release].
 final class HeldCommits {
 
   private final PeerSender outbox;
