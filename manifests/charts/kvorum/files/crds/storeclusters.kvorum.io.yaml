@@ -1358,11 +1358,11 @@ spec:
                         type: object
                       caOverlap:
                         default: 168h
-                        description: How long applications get to load a new CA and
-                          a certificate from it. Until then members keep their old
-                          certificate and trust both CAs. The overlap ends sooner
-                          if that certificate expires. Lower it if a key has leaked;
-                          that also shortens an overlap that has begun.
+                        description: How long members go on trusting clients of a
+                          CA that was replaced. With the source Operator or newIssuer
+                          HoldBack, they also keep their old certificate, and the
+                          overlap ends sooner if that expires. Lower it if a key has
+                          leaked; that also shortens an overlap that has begun.
                         format: duration
                         maxLength: 28
                         pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
@@ -1377,6 +1377,19 @@ spec:
                         - Optional
                         - None
                         type: string
+                      clientCASecretRef:
+                        description: 'Secret whose key ca.crt holds the CAs of clients.
+                          Members then admit no client of their own CA. It needs the
+                          engine Kvorum and peer TLS. Default: the ca.crt of the source.'
+                        properties:
+                          name:
+                            description: Name of the object.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            type: string
+                        required:
+                        - name
+                        type: object
                       extraDNSNames:
                         description: Further names in the members' certificate, for
                           clients that connect by an outside name.
@@ -1417,6 +1430,15 @@ spec:
                         required:
                         - name
                         type: object
+                      newIssuer:
+                        description: 'What members do with a certificate of another
+                          CA. Serve: they present it when it arrives. HoldBack: they
+                          present the old one during caOverlap, so applications that
+                          trust only the new CA cannot connect. Default: Serve.'
+                        enum:
+                        - Serve
+                        - HoldBack
+                        type: string
                       secretRef:
                         description: Secret that contains tls.crt, tls.key and ca.crt.
                           It is required when source is Secret.
@@ -1453,6 +1475,10 @@ spec:
                         Operator or CertManager
                       rule: self.source in ['Operator', 'CertManager'] || !(has(self.extraDNSNames)
                         || has(self.extraIPAddresses))
+                    - message: clientCASecretRef and newIssuer need the source Secret
+                        or CertManager
+                      rule: self.source in ['Secret', 'CertManager'] || !(has(self.clientCASecretRef)
+                        || has(self.newIssuer))
                   peer:
                     default:
                       source: Operator

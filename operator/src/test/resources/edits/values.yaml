@@ -152,11 +152,17 @@ storage.storageClassName:
   wrong: [missing]
   stays: {fast: {claims: without a class in the spec any class will do}}
 
-tls.client: {from: {client: {source: Operator}, peer: {source: None}}, valid: [{source: None}]}
+# A CA that was put back would stay trusted for the overlap.
+tls.client: {from: {client: {source: Operator, caOverlap: 0s}, peer: {source: None}}, valid: [{source: None}]}
 tls:
-  valid: [{client: {source: Operator}}]
+  valid:
+    - {client: {source: Operator}}
+    - {client: {source: Secret, secretRef: {name: given}, clientCASecretRef: {name: given}}}
   wrong: [{client: {source: Secret, secretRef: {name: missing}}}]
 client.caOverlap: *time
+client.clientCASecretRef: {with: {source: Secret, secretRef: {name: given}, clientCASecretRef: {name: given}}}
+client.clientCASecretRef.name: {valid: [], wrong: [given]} # The peers have no TLS here.
+client.newIssuer: {with: {source: Secret, secretRef: {name: given}}}
 client.extraDNSNames: {valid: [[etcd.example.org]], wrong: a further name harms no client}
 client.extraIPAddresses: {valid: [[10.0.0.1]], invalid: [[999.0.0.1]], wrong: a further address harms no client}
 client.source: {when: &sources {Secret: {secretRef: {name: given}}, CertManager: {issuerRef: {name: given}}}}

@@ -34,6 +34,12 @@ public record TlsSpec(
     NONE
   }
 
+  /// When members present a certificate of another CA.
+  public enum NewIssuer implements ApiName {
+    SERVE,
+    HOLD_BACK
+  }
+
   /// What both kinds of traffic have.
   public sealed interface Issuance {
     Source source();
@@ -76,6 +82,10 @@ public record TlsSpec(
       value =
           "self.source in ['Operator', 'CertManager'] || !(has(self.extraDNSNames) || has(self.extraIPAddresses))",
       message = "extraDNSNames and extraIPAddresses need the source Operator or CertManager")
+  @ValidationRule(
+      value =
+          "self.source in ['Secret', 'CertManager'] || !(has(self.clientCASecretRef) || has(self.newIssuer))",
+      message = "clientCASecretRef and newIssuer need the source Secret or CertManager")
   public record Client(
       @Default("None")
           @JsonPropertyDescription(
@@ -91,11 +101,17 @@ public record TlsSpec(
           @JsonPropertyDescription(
               "Whether clients must present a certificate, may, or are not asked for one. It has no effect when source is None.")
           ClientAuth clientAuth,
+      @JsonPropertyDescription(
+              "Secret whose key ca.crt holds the CAs of clients. Members then admit no client of their own CA. It needs the engine Kvorum and peer TLS. Default: the ca.crt of the source.")
+          @Nullable ObjectRef clientCASecretRef,
+      @JsonPropertyDescription(
+              "What members do with a certificate of another CA. Serve: they present it when it arrives. HoldBack: they present the old one during caOverlap, so applications that trust only the new CA cannot connect. Default: Serve.")
+          @Nullable NewIssuer newIssuer,
       @Default("168h")
           @Pattern(Api.DURATION)
           @Size(max = 28)
           @JsonPropertyDescription(
-              "How long applications get to load a new CA and a certificate from it. Until then members keep their old certificate and trust both CAs. The overlap ends sooner if that certificate expires. Lower it if a key has leaked; that also shortens an overlap that has begun.")
+              "How long members go on trusting clients of a CA that was replaced. With the source Operator or newIssuer HoldBack, they also keep their old certificate, and the overlap ends sooner if that expires. Lower it if a key has leaked; that also shortens an overlap that has begun.")
           String caOverlap,
       @Size(max = 64)
           @JsonDeserialize(as = LinkedHashSet.class)

@@ -64,7 +64,7 @@ final class CtlCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     Naming naming;
-    String secret;
+    Map<String, String> secret;
     if (user != null) {
       StoreUser found =
           api.client().resources(StoreUser.class).inNamespace(api.namespace()).withName(user).get();
@@ -73,19 +73,21 @@ final class CtlCommand implements Callable<Integer> {
             "there is no StoreUser %s in namespace %s".formatted(user, api.namespace()));
       }
       naming = new Naming(found.getSpec().clusterRef().name(), found.clusterNamespace());
-      secret = found.secretName();
       if (cluster != null && !cluster.equals(naming.cluster())) {
         throw new PluginException(
             "StoreUser %s belongs to %s, not to %s".formatted(user, naming.cluster(), cluster));
       }
+      secret = access.read(api.namespace(), found.secretName());
     } else {
       StoreCluster found = api.cluster(cluster);
       naming = new Naming(PluginClient.name(found), api.namespace());
-      secret = MemberAccess.secrets(found).stream().findFirst().orElse(null);
+      secret =
+          MemberAccess.secrets(found).stream()
+              .findFirst()
+              .map(name -> access.read(found, name))
+              .orElse(Map.of());
     }
-    return run(
-        access.members(naming).getFirst(),
-        secret == null ? Map.of() : access.read(api.namespace(), secret));
+    return run(access.members(naming).getFirst(), secret);
   }
 
   private int run(Pod member, Map<String, String> secret) throws IOException, InterruptedException {

@@ -203,7 +203,7 @@ final class KubernetesFleet implements Fleet {
       String namespace = cluster.getMetadata().getNamespace();
       Map<String, String> secret =
           MemberAccess.secrets(cluster).stream()
-              .flatMap(name -> ifAllowed(() -> access.read(namespace, name)).stream())
+              .flatMap(name -> ifAllowed(() -> access.read(cluster, name)).stream())
               .findFirst()
               .orElse(Map.of());
       if (cluster.getSpec().tls().client().source() != TlsSpec.Source.NONE

@@ -52,6 +52,15 @@ final class MemberAccess {
     return names;
   }
 
+  /// Reads one of [#secrets]. The members' certificate is no login if clients have their own CA.
+  Map<String, String> read(StoreCluster cluster, String name) {
+    Map<String, String> data = read(cluster.getMetadata().getNamespace(), name);
+    if (cluster.getSpec().tls().client().clientCASecretRef() != null) {
+      data.keySet().removeAll(List.of("tls.crt", "tls.key"));
+    }
+    return data;
+  }
+
   Map<String, String> read(String namespace, String name) {
     Secret secret = api.client().secrets().inNamespace(namespace).withName(name).get();
     if (secret == null) {

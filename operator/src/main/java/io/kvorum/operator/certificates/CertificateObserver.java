@@ -15,7 +15,6 @@ import io.kvorum.operator.objects.MemberArguments;
 import io.kvorum.operator.store.MemberEndpoint.Certificates;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -57,8 +56,8 @@ public final class CertificateObserver {
   private volatile @Nullable Secrets secrets;
   private CertificateState found = CertificateState.NONE;
 
-  /// The certificate for clients whose names no member was seen to lack.
-  private @Nullable String namesArrivedOf;
+  /// The certificate for clients that no member was seen to lack.
+  private @Nullable String arrived;
 
   /// @param clusters how many the operator manages
   public CertificateObserver(KubernetesClient client, IntSupplier clusters) {
@@ -187,8 +186,7 @@ public final class CertificateObserver {
 
   private static Optional<String> fault(
       PlaneSecrets of, Certificates certificates, List<String> hosts) {
-    return CertificateCheck.fault(
-        certificates, of.settings().asksForCertificates(of.plane()), hosts);
+    return CertificateCheck.fault(certificates, of.admitsOwnCertificate(), hosts);
   }
 
   private CertificateState.OfPlane compare(PlaneSecrets of, List<Pod> pods)
@@ -208,12 +206,12 @@ public final class CertificateObserver {
     if (fault.isPresent()) {
       throw new CertificateException(fault.get());
     }
+    Certificates wanted = of.copyOfSource();
+    boolean isIntact =
+        CertificateCheck.fault(of.bundle(), false, List.of()).isEmpty()
+            && of.trustKeys().stream().allMatch(of.bundle()::hasCertificates);
     return new CertificateState.OfPlane(
-        of.plane(),
-        source,
-        CertificateCheck.fault(of.bundle(), false, List.of()).isPresent()
-            ? null
-            : bundle(of, pods));
+        of.plane(), source, isIntact ? bundle(of, wanted, pods) : null);
   }
 
   private CertificateState.Source source(PlaneSecrets of) throws GeneralSecurityException {
@@ -241,22 +239,21 @@ public final class CertificateObserver {
     return CertificateState.Source.READY;
   }
 
-  private CertificateState.Bundle bundle(PlaneSecrets of, List<Pod> pods)
+  private CertificateState.Bundle bundle(PlaneSecrets of, Certificates source, List<Pod> pods)
       throws GeneralSecurityException {
     Certificates bundle = of.bundle();
-    Certificates source = of.source();
     boolean trusts = of.trustsSource();
     boolean shows = bundle.pem("tls.crt").equals(source.pem("tls.crt"));
     CertificateState.Overlap overlap = of.overlap();
     List<String> behind =
         trusts && !(overlap instanceof CertificateState.Overlap.Running)
-            ? behind(of, new Handshakes(of.plane(), pods))
+            ? behind(of, overlap, new Handshakes(of.plane(), pods))
             : List.of();
     Map.Entry<String, String> refreshed = of.refreshed();
     return new CertificateState.Bundle(
         trusts,
         shows,
-        of.secrets().isStored(of.copyOfSource(), null),
+        of.secrets().isStored(source, null),
         behind,
         pods.stream()
             .map(Pod::getMetadata)
@@ -272,27 +269,35 @@ public final class CertificateObserver {
 
   /// A renewal under the same CA does not wait. Otherwise one unreachable member could let all
   /// certificates expire.
-  private List<String> behind(PlaneSecrets of, Handshakes members) throws GeneralSecurityException {
+  private List<String> behind(PlaneSecrets of, CertificateState.Overlap overlap, Handshakes members)
+      throws GeneralSecurityException {
     Certificates bundle = of.bundle();
     Certificates source = of.source();
-    List<X509Certificate> trusted = bundle.chain("ca.crt");
-    if (bundle.pem("tls.crt").equals(source.pem("tls.crt"))) {
-      return source.chain("ca.crt").containsAll(trusted)
-          ? withOldNames(source, members)
-          : members.notShowing(source);
+    if (!bundle.pem("tls.crt").equals(source.pem("tls.crt"))) {
+      return of.changesAuthority() && needsTrustFirst(of, members.pods())
+          ? members.notAccepting(source)
+          : List.of();
     }
-    return of.changesAuthority() ? members.notAccepting(source) : List.of();
-  }
-
-  /// Clients need a new name as soon as the cluster is Ready. The members are asked only until they
-  /// have it.
-  private List<String> withOldNames(Certificates source, Handshakes members)
-      throws GeneralSecurityException {
-    if (members.plane() != Plane.CLIENT || source.pem("tls.crt").equals(namesArrivedOf)) {
+    boolean isRetaining = overlap instanceof CertificateState.Overlap.Retaining;
+    if (!isRetaining && !source.chain("ca.crt").containsAll(bundle.chain("ca.crt"))) {
+      return members.notShowing(source);
+    }
+    // Clients need a new name or issuer as soon as the cluster is Ready. The members are asked only
+    // until they have it.
+    if (of.plane() == Plane.PEER || source.pem("tls.crt").equals(arrived)) {
       return List.of();
     }
-    List<String> behind = members.showingOtherNames(source);
-    namesArrivedOf = behind.isEmpty() ? source.pem("tls.crt") : null;
+    List<String> behind =
+        isRetaining ? members.showingAnother(source) : members.showingOtherNames(source);
+    arrived = behind.isEmpty() ? source.pem("tls.crt") : null;
     return behind;
+  }
+
+  /// Whether the next step has somebody present a certificate of the new CA to the members: a peer,
+  /// an application, or the operator at a member without an admin port.
+  private static boolean needsTrustFirst(PlaneSecrets of, List<Pod> pods) {
+    return of.plane() == Plane.PEER
+        || of.hasApplicationSecret()
+        || (of.admitsOwnCertificate() && !pods.stream().allMatch(MemberArguments::hasAdminPort));
   }
 }

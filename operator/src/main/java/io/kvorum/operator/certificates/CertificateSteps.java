@@ -37,14 +37,15 @@ public final class CertificateSteps {
         case ISSUE_AUTHORITY -> write(of, of.authority().own(), null);
         case ISSUE_CERTIFICATE -> write(of, of.source(), null);
         case REQUEST_CERTIFICATE -> request(of.request());
-        case TRUST_NEW_AUTHORITY ->
-            write(of, of.bundle().with("ca.crt", authorities(of.bundle(), of.source())), null);
+        case TRUST_NEW_AUTHORITY -> writeBundle(of, trustingBoth(of), of.leavesFormerClients());
         case BEGIN_OVERLAP -> beginOverlap(of);
         case USE_NEW_CERTIFICATE ->
-            write(
+            writeBundle(
                 of,
-                of.source().with("ca.crt", of.bundle().pem("ca.crt")).in(of.bundle().secret()),
-                null);
+                of.bundle()
+                    .with("tls.crt", of.source().pem("tls.crt"))
+                    .with("tls.key", of.source().pem("tls.key")),
+                of.changesAuthority() && of.leavesFormerClients());
         case COPY_SOURCE -> write(of, of.copyOfSource(), null);
         case UPDATE_APPLICATION_SECRET -> write(of, of.application(), of.applicationMetadata());
       }
@@ -84,6 +85,15 @@ public final class CertificateSteps {
     }
   }
 
+  /// The write that brings in a new CA also notes the overlap, so no crash can separate the two.
+  private static void writeBundle(PlaneSecrets of, Certificates content, boolean beginsOverlap)
+      throws CertificateException {
+    of.secrets().write(content, null, beginsOverlap ? of.now() : null);
+    if (!of.secrets().isStored(content, null)) {
+      throw changed(content);
+    }
+  }
+
   private static void beginOverlap(PlaneSecrets of) throws GeneralSecurityException {
     Certificates content = of.forApplications();
     of.secrets().write(content, of.applicationMetadata(), of.now());
@@ -106,16 +116,19 @@ public final class CertificateSteps {
     }
   }
 
-  private static String authorities(Certificates bundle, Certificates source)
-      throws CertificateException {
-    var both = new StringBuilder();
-    for (X509Certificate each :
-        Stream.concat(bundle.chain("ca.crt").stream(), source.chain("ca.crt").stream())
-            .distinct()
-            .toList()) {
-      both.append(Pem.text("CERTIFICATE", each.getEncoded()));
+  private static Certificates trustingBoth(PlaneSecrets of) throws GeneralSecurityException {
+    Certificates bundle = of.bundle();
+    for (String key : of.trustKeys()) {
+      var both = new StringBuilder();
+      for (X509Certificate each :
+          Stream.concat(bundle.chain(key).stream(), of.copyOfSource().chain(key).stream())
+              .distinct()
+              .toList()) {
+        both.append(Pem.text("CERTIFICATE", each.getEncoded()));
+      }
+      bundle = bundle.with(key, both.toString());
     }
-    return both.toString();
+    return bundle;
   }
 
   /// The message of a rejection; a transient error is thrown again. The administrator may have

@@ -15,32 +15,43 @@ import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
+import org.jspecify.annotations.Nullable;
 
 /// Uses TLS handshakes to find out which CAs each member trusts and which certificate it presents.
 record Handshakes(Plane plane, List<Pod> pods) {
 
   private static final int TIMEOUT_MILLIS = 2_000;
 
+  /// A member presents its certificate before it accepts or rejects the operator's.
+  private record Handshake(@Nullable X509Certificate shown, boolean isAccepted) {}
+
   /// The members that do not trust the CA of this certificate yet.
   List<String> notAccepting(Certificates next) throws GeneralSecurityException {
-    return failing(next, Optional::isPresent);
+    return failing(next, Handshake::isAccepted);
   }
 
   /// The members that do not present this certificate yet.
   List<String> notShowing(Certificates next) throws GeneralSecurityException {
-    return failing(next, Optional.of(next.chain("tls.crt").getFirst())::equals);
+    X509Certificate leaf = next.chain("tls.crt").getFirst();
+    return failing(next, each -> leaf.equals(each.shown()));
+  }
+
+  /// The members that are seen to present another certificate.
+  List<String> showingAnother(Certificates next) throws GeneralSecurityException {
+    X509Certificate leaf = next.chain("tls.crt").getFirst();
+    return failing(next, each -> each.shown() == null || leaf.equals(each.shown()));
   }
 
   /// The members that are seen to present other names than this certificate has.
   List<String> showingOtherNames(Certificates next) throws GeneralSecurityException {
     Set<String> names = OperatorCa.names(next.chain("tls.crt").getFirst());
-    return failing(next, shown -> shown.isEmpty() || hasNames(shown.get(), names));
+    return failing(next, each -> each.shown() == null || hasNames(each.shown(), names));
   }
 
   private static boolean hasNames(X509Certificate certificate, Set<String> names) {
@@ -51,20 +62,24 @@ record Handshakes(Plane plane, List<Pod> pods) {
     }
   }
 
-  private List<String> failing(Certificates own, Predicate<Optional<X509Certificate>> expected)
+  private List<String> failing(Certificates own, Predicate<Handshake> expected)
       throws GeneralSecurityException {
+    var shown = new AtomicReference<@Nullable X509Certificate>();
     try {
       // No data is sent, so the server need not be verified.
       var tls =
           (JdkSslContext)
               SslContextBuilder.forClient()
                   .sslProvider(SslProvider.JDK)
-                  .trustManager(Trust.anyCertificate(_ -> {}))
+                  .trustManager(Trust.anyCertificate(chain -> shown.set(chain[0])))
                   .keyManager(own.privateKey(), own.chain("tls.crt"))
                   .build();
       return pods.stream()
           .filter(this::listens)
-          .filter(pod -> !expected.test(presented(tls.context(), pod)))
+          .filter(pod -> {
+            boolean isAccepted = connects(tls.context(), pod);
+            return !expected.test(new Handshake(shown.getAndSet(null), isAccepted));
+          })
           .map(pod -> pod.getMetadata().getName())
           .sorted()
           .toList();
@@ -82,9 +97,9 @@ record Handshakes(Plane plane, List<Pod> pods) {
             : PodTemplate.secret(pod, plane).isPresent());
   }
 
-  /// The member's certificate; empty if the handshake fails. A rotation waits for such a member,
+  /// Whether the handshake succeeds. A rotation also waits for a member that does not answer,
   /// because it may be loading the old files right now.
-  private Optional<X509Certificate> presented(SSLContext tls, Pod pod) {
+  private boolean connects(SSLContext tls, Pod pod) {
     try (var socket = (SSLSocket) tls.getSocketFactory().createSocket()) {
       // With TLS 1.3, the client's handshake completes before the server verifies its certificate.
       socket.setEnabledProtocols(new String[] {"TLSv1.2"});
@@ -92,9 +107,9 @@ record Handshakes(Plane plane, List<Pod> pods) {
       socket.connect(
           new InetSocketAddress(pod.getStatus().getPodIP(), plane.port()), TIMEOUT_MILLIS);
       socket.startHandshake();
-      return Optional.of((X509Certificate) socket.getSession().getPeerCertificates()[0]);
+      return true;
     } catch (IOException _) {
-      return Optional.empty();
+      return false;
     }
   }
 }

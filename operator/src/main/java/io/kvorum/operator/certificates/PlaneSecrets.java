@@ -9,9 +9,12 @@ import io.kvorum.operator.model.CertificateState;
 import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.objects.PodTemplate;
 import io.kvorum.operator.store.MemberEndpoint.Certificates;
 import java.security.GeneralSecurityException;
+import java.security.PublicKey;
 import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -61,7 +64,36 @@ record PlaneSecrets(
   }
 
   Certificates copyOfSource() throws GeneralSecurityException {
-    return source().in(plane.bundle(settings.naming()));
+    Certificates copy = source().in(plane.bundle(settings.naming()));
+    return plane == Plane.PEER ? copy : copy.with(PodTemplate.CLIENT_CA, clientAuthorities());
+  }
+
+  private String clientAuthorities() throws GeneralSecurityException {
+    ObjectRef separate = settings.spec().tls().client().clientCASecretRef();
+    if (separate == null) {
+      return source().pem("ca.crt");
+    }
+    if (!settings.hasAdminPort()) {
+      throw new CertificateException(
+          "clientCASecretRef would lock the operator out; it needs the engine Kvorum and peer TLS");
+    }
+    Certificates given = secrets.read(separate.name());
+    if (!given.hasCertificates("ca.crt")) {
+      throw new CertificateException(
+          "Secret %s of clientCASecretRef has no certificate in ca.crt".formatted(given.secret()));
+    }
+    return given.pem("ca.crt");
+  }
+
+  /// Whether the members admit their own certificate, which then must allow client use.
+  boolean admitsOwnCertificate() {
+    return settings.asksForCertificates(plane)
+        && (plane == Plane.PEER || settings.spec().tls().client().clientCASecretRef() == null);
+  }
+
+  /// The keys of the bundle that hold CAs.
+  List<String> trustKeys() {
+    return plane == Plane.PEER ? List.of("ca.crt") : List.of("ca.crt", PodTemplate.CLIENT_CA);
   }
 
   CertManagerRequest request() {
@@ -97,7 +129,12 @@ record PlaneSecrets(
   }
 
   boolean trustsSource() throws GeneralSecurityException {
-    return bundle().chain("ca.crt").containsAll(source().chain("ca.crt"));
+    for (String key : trustKeys()) {
+      if (!bundle().chain(key).containsAll(copyOfSource().chain(key))) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /// Whether those who accept the bundle's certificate may reject that of the source. A renewed CA
@@ -112,15 +149,55 @@ record PlaneSecrets(
                     != CertificateCheck.isTrustAnchorOf(each, source));
   }
 
-  /// Members need no time, so only the client plane has an overlap. The old CA's key may be gone,
-  /// so the overlap cannot outlast the members' certificate.
-  CertificateState.Overlap overlap() throws GeneralSecurityException {
-    if (plane == Plane.PEER
-        || !changesAuthority()
-        || CertificateCheck.fault(bundle(), settings.asksForCertificates(plane), List.of())
-            .isPresent()) {
-      return new CertificateState.Overlap.None();
+  /// Whether the members keep their certificate until applications have had time to load its
+  /// successor's CA. Only the operator's own CA gives applications both in time. Another issuer
+  /// renews their files together with the members'.
+  private boolean holdsBack() throws GeneralSecurityException {
+    boolean isChosen =
+        plane == Plane.CLIENT
+            && settings.spec().tls().client().newIssuer() == TlsSpec.NewIssuer.HOLD_BACK;
+    return (hasApplicationSecret() || isChosen)
+        && changesAuthority()
+        && CertificateCheck.fault(bundle(), admitsOwnCertificate(), List.of()).isEmpty();
+  }
+
+  /// Whether a step that brings in a new CA leaves clients of a former one, who get an overlap.
+  boolean leavesFormerClients() throws GeneralSecurityException {
+    return !holdsBack() && hasFormerClients();
+  }
+
+  /// A renewed CA has the same key, so its clients stay trusted.
+  private boolean hasFormerClients() throws GeneralSecurityException {
+    if (plane == Plane.PEER || !settings.asksForCertificates(plane)) {
+      return false;
     }
+    List<PublicKey> wanted =
+        copyOfSource().chain(PodTemplate.CLIENT_CA).stream()
+            .map(X509Certificate::getPublicKey)
+            .toList();
+    return bundle().chain(PodTemplate.CLIENT_CA).stream()
+        .anyMatch(each -> !wanted.contains(each.getPublicKey()));
+  }
+
+  /// Members need no time, so only the client plane has an overlap. A CA that is only removed has
+  /// none either.
+  CertificateState.Overlap overlap() throws GeneralSecurityException {
+    if (holdsBack()) {
+      return overlapBeforeSwitch();
+    }
+    Optional<Instant> until =
+        secrets.overlapSince(bundle().secret()).map(this::endOfOverlap).filter(now::isBefore);
+    return until.isPresent() && hasFormerClients()
+        ? new CertificateState.Overlap.Retaining(until.get())
+        : new CertificateState.Overlap.None();
+  }
+
+  private Instant endOfOverlap(Instant since) {
+    return since.plus(GoDuration.parse(settings.spec().tls().client().caOverlap()));
+  }
+
+  /// The old CA's key may be gone, so this overlap cannot outlast the members' certificate.
+  private CertificateState.Overlap overlapBeforeSwitch() throws GeneralSecurityException {
     Optional<Instant> since = overlapSince();
     if (since.isEmpty()) {
       return new CertificateState.Overlap.Due();
@@ -128,7 +205,7 @@ record PlaneSecrets(
     Instant until =
         Collections.min(
             List.of(
-                since.get().plus(GoDuration.parse(settings.spec().tls().client().caOverlap())),
+                endOfOverlap(since.get()),
                 CertificateCheck.expiry(bundle()).orElse(now).minus(BEFORE_EXPIRY)));
     return now.isBefore(until)
         ? new CertificateState.Overlap.Running(until, !names(bundle()).containsAll(names(source())))

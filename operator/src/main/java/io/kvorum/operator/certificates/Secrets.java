@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Reads and writes a cluster's TLS Secrets during one reconciliation.
@@ -51,6 +52,9 @@ public final class Secrets {
   public Certificates read(String name) {
     var pems = new TreeMap<String, String>();
     Certificates.KEYS.forEach(key -> pems.put(key, text(name, key)));
+    if (name.equals(Plane.CLIENT.bundle(settings.naming()))) {
+      pems.put(PodTemplate.CLIENT_CA, text(name, PodTemplate.CLIENT_CA));
+    }
     return new Certificates(name, pems);
   }
 
@@ -89,7 +93,7 @@ public final class Secrets {
             .isPresent();
   }
 
-  /// Empty if the note is missing or unreadable. The overlap then begins again, which is safe.
+  /// Empty if the note is missing or unreadable. A certificate that is held back then waits anew.
   Optional<Instant> overlapSince(String name) {
     try {
       return get(name)
@@ -115,7 +119,8 @@ public final class Secrets {
           .getMetadata()
           .getAnnotations()
           .put(Labels.OVERLAP_SINCE, overlapSince.truncatedTo(ChronoUnit.SECONDS).toString());
-    } else if (!read(wanted.secret()).pem("ca.crt").equals(wanted.pem("ca.crt"))) {
+    } else if (Stream.of("ca.crt", PodTemplate.CLIENT_CA)
+        .anyMatch(key -> !text(wanted.secret(), key).equals(wanted.pem(key)))) {
       secret.getMetadata().getAnnotations().remove(Labels.OVERLAP_SINCE);
     }
     wanted

@@ -1,5 +1,6 @@
 package io.kvorum.operator.certificates;
 
+import io.kvorum.crds.TlsSpec;
 import io.kvorum.operator.model.CertificateState;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Plane;
@@ -13,7 +14,8 @@ import java.util.stream.Stream;
 /// they get the new certificate, then the old CA is removed. A kubelet may take minutes to deliver
 /// a Secret, so each step waits for proof that the previous one has arrived.
 ///
-/// Applications can give no proof. They get time instead, between the first two steps.
+/// Applications can give no proof. They get time instead: before the last step, or before the
+/// second if the new certificate is held back.
 public final class TlsRotationRules {
   private TlsRotationRules() {}
 
@@ -30,18 +32,39 @@ public final class TlsRotationRules {
   /// What applications must do, and by when; empty unless two CAs overlap. The cluster is ready
   /// meanwhile.
   public static Optional<String> overlap(CertificateState state) {
-    for (CertificateState.OfPlane each : state.planes()) {
-      if (each.bundle() != null
-          && each.bundle().overlap()
-              instanceof CertificateState.Overlap.Running(Instant until, boolean addsNames)) {
-        return Optional.of(
-            each.plane()
-                .about(
-                    "applications have until %s to load the new CA and a client certificate from it; then members present a certificate of the new CA%s, and stop trusting the old one; to end this sooner, lower spec.tls.client.caOverlap"
-                        .formatted(until, addsNames ? " with the new names" : "")));
-      }
-    }
-    return Optional.empty();
+    return overlaps(state)
+        .flatMap(overlap ->
+            switch (overlap) {
+              case CertificateState.Overlap.Running(Instant until, boolean addsNames) ->
+                  Stream.of(
+                      "applications have until %s to load the new CA and a client certificate from it; then members present a certificate of the new CA%s, and stop trusting the old one"
+                          .formatted(until, addsNames ? " with the new names" : ""));
+              case CertificateState.Overlap.Retaining(Instant until) ->
+                  Stream.of(
+                      "applications have until %s to load a client certificate from the new CA; then members stop trusting the old one"
+                          .formatted(until));
+              case CertificateState.Overlap.None(), CertificateState.Overlap.Due() ->
+                  Stream.<String>empty();
+            })
+        .map(what ->
+            Plane.CLIENT.about(what + "; to end this sooner, lower spec.tls.client.caOverlap"))
+        .findFirst();
+  }
+
+  /// Says so if the owner's choice keeps applications with their issuer's current files out.
+  public static Optional<String> heldBack(TlsSpec.Client spec, CertificateState state) {
+    return spec.newIssuer() == TlsSpec.NewIssuer.HOLD_BACK
+            && overlaps(state).anyMatch(CertificateState.Overlap.Running.class::isInstance)
+        ? Optional.of(
+            Plane.CLIENT.about(
+                "members hold back the certificate of a new CA, so applications that trust only that CA cannot connect; to present it now, set newIssuer to Serve"))
+        : Optional.empty();
+  }
+
+  private static Stream<CertificateState.Overlap> overlaps(CertificateState state) {
+    return state.planes().stream()
+        .flatMap(each -> Stream.ofNullable(each.bundle()))
+        .map(CertificateState.Bundle::overlap);
   }
 
   /// What the user has to fix: a source that cannot be used, or a write that Kubernetes rejects.
@@ -124,7 +147,7 @@ public final class TlsRotationRules {
           Step.CertificateChange.USE_NEW_CERTIFICATE,
           "distributing the new certificate to the members");
     }
-    return bundle.equalsSource()
+    return bundle.equalsSource() || bundle.overlap() instanceof CertificateState.Overlap.Retaining
         ? Stream.empty()
         : write(plane, Step.CertificateChange.COPY_SOURCE, "completing the members' Secret");
   }

@@ -49,7 +49,7 @@ public record CertificateState(
       boolean applicationSecretIsCurrent,
       Overlap overlap) {}
 
-  /// The time that applications get to load a new CA, before members present a certificate of it.
+  /// The time that applications get to move to a new CA.
   public sealed interface Overlap {
     /// The CA stays, no application uses it, or their time is over.
     record None() implements Overlap {}
@@ -57,10 +57,13 @@ public record CertificateState(
     /// The applications' time has not begun.
     record Due() implements Overlap {}
 
-    /// Applications have time until then.
+    /// Members keep their old certificate until then.
     ///
     /// @param addsNames whether the members' next certificate has names that the present one lacks
     record Running(Instant until, boolean addsNames) implements Overlap {}
+
+    /// Members present the source's certificate, and admit clients of a former CA until then.
+    record Retaining(Instant until) implements Overlap {}
   }
 
   /// A state in which nothing can be done.

@@ -149,7 +149,7 @@ public final class MemberArguments {
       flags.add("--cert-file=" + at + "tls.crt");
       flags.add("--key-file=" + at + "tls.key");
       if (settings.asksForCertificates(Plane.CLIENT)) {
-        flags.add("--trusted-ca-file=" + at + "ca.crt");
+        flags.add("--trusted-ca-file=" + at + PodTemplate.CLIENT_CA);
         flags.add("--client-cert-auth=true");
         if (!settings.requiresClientCertificates()) {
           flags.add("--client-cert-optional=true");

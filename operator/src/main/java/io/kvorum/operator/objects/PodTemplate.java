@@ -59,7 +59,10 @@ public final class PodTemplate {
   private static final String CLIENT_TLS = "client-tls";
   private static final String PEER_TLS = "peer-tls";
 
-  /// The keys of a bundle that a Pod mounts. Any other keys in the Secret are ignored.
+  /// The keys of a bundle that a Pod mounts. Any other keys in the Secret are ignored. The key of
+  /// the client plane's bundle that holds the CAs whose clients the members admit.
+  public static final String CLIENT_CA = "client-ca.crt";
+
   private static final List<String> TLS_KEYS = List.of("ca.crt", "tls.crt", "tls.key");
 
   /// The names of the volumes that the operator manages.
@@ -323,8 +326,9 @@ public final class PodTemplate {
               .withItems(
                   Stream.concat(
                           TLS_KEYS.stream(),
-                          PASSWORDS.stream()
-                              .filter(_ -> plane == Plane.PEER && settings.hasAdminPort()))
+                          plane == Plane.CLIENT
+                              ? Stream.of(CLIENT_CA)
+                              : PASSWORDS.stream().filter(_ -> settings.hasAdminPort()))
                       .map(key -> new KeyToPath(key, null, key))
                       .toList())
               .endSecret()

@@ -47,6 +47,14 @@ public record MemberEndpoint(String address, int port, String host, @Nullable Ce
       }
     }
 
+    public boolean hasCertificates(String key) {
+      try {
+        return !chain(key).isEmpty();
+      } catch (CertificateException _) {
+        return false;
+      }
+    }
+
     public PrivateKey privateKey() throws InvalidKeyException {
       try {
         return Pem.privateKey(pem("tls.key"));

@@ -2,6 +2,7 @@ package io.kvorum.operator.certificates;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
@@ -19,6 +20,7 @@ import io.kvorum.operator.model.StepOutcome;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.PodPolicy;
+import io.kvorum.operator.objects.PodTemplate;
 import io.kvorum.operator.store.MemberEndpoint.Certificates;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -31,6 +33,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -40,6 +43,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The certificates that members get from each source, over their lifetime.
 @EnableKubernetesMockClient(https = false, crud = true)
@@ -49,9 +54,12 @@ final class CertificateStepsIT {
   private static final Certificates EMPTY = new Certificates("any", Map.of());
   private static final String OWN = "{peer: {source: Secret, secretRef: {name: own}}}";
   private static final String BOTH = "{client: {source: Operator}}";
+  private static final String GIVEN = "{client: {source: Secret, secretRef: {name: own}%s}}";
   private static final Duration WEEK = Duration.ofDays(7);
   private static final int MOST_STEPS = 20;
   private static final String BUNDLE = "demo-peer-bundle";
+  private static final String FOR_CLIENTS = "demo-client-bundle";
+  private static final String SEPARATE = GIVEN.formatted(", clientCASecretRef: {name: clients}");
   private static final List<String> HOSTS = List.of("*.demo-peer.default.svc");
 
   @SuppressWarnings("NullAway.Init") // The extension fills it in.
@@ -106,10 +114,17 @@ final class CertificateStepsIT {
 
   private static void assertTrust(Certificates server, Certificates caller)
       throws CertificateException {
-    Trust.in(server.chain("ca.crt"), _ -> {})
-        .checkClientTrusted(caller.chain("tls.crt").toArray(X509Certificate[]::new), "EC");
+    assertThat(admits(server, caller)).as("the members admit the caller").isTrue();
     assertThat(caller.chain("ca.crt"))
         .anyMatch(each -> CertificateCheck.isTrustAnchorOf(each, server));
+  }
+
+  private static boolean admits(Certificates server, Certificates caller)
+      throws CertificateException {
+    String key = server.secret().equals(BUNDLE) ? "ca.crt" : PodTemplate.CLIENT_CA;
+    Trust trust = Trust.in(server.chain(key), _ -> {});
+    X509Certificate[] shown = caller.chain("tls.crt").toArray(X509Certificate[]::new);
+    return catchThrowable(() -> trust.checkClientTrusted(shown, "EC")) == null;
   }
 
   private Certificates read(String name) {
@@ -245,16 +260,126 @@ final class CertificateStepsIT {
   }
 
   @Test
-  void ownSecretWithAnotherAuthority_overlapsToo() throws Exception {
+  void anotherIssuersCertificate_isServedAtOnce_andItsOldClientsStayTrusted() throws Exception {
+    String tls = GIVEN.formatted("");
+    Certificates old = issued(HOSTS);
+    secret("own", old);
+    keep(tls, 0);
+    Certificates current = issued(HOSTS);
+    secret("own", current);
+
+    CertificateState state = keep(tls, 0);
+    assertTrust(read(FOR_CLIENTS), current);
+    assertThat(TlsRotationRules.heldBack(settings(tls).spec().tls().client(), state)).isEmpty();
+    assertThat(overlap(tls, now.plus(WEEK).minusSeconds(2)))
+        .get()
+        .asString()
+        .contains(weekAfter(now));
+    assertThat(admits(read(FOR_CLIENTS), old)).isTrue();
+
+    assertThat(overlap(tls, now.plus(WEEK))).isEmpty();
+    assertThat(admits(read(FOR_CLIENTS), old)).isFalse();
+    assertThat(read(FOR_CLIENTS).pems()).containsAllEntriesOf(current.pems());
+  }
+
+  @Test
+  void silentMember_holdsUpAnotherIssuer_onlyIfTheOperatorNeedsItsClientPort() throws Exception {
+    String tls = GIVEN.formatted("");
+    for (String spec : List.of("tls: " + tls, "engine: Etcd, version: v3.6.18, tls: " + tls)) {
+      ClusterSettings settings = Demo.settings(spec);
+      pod().delete();
+      client.resource(Demo.pod(settings)).create();
+      secret("own", issued(HOSTS));
+      keep(settings, now);
+      silencePod();
+      secret("own", issued(HOSTS));
+
+      keep(settings, now);
+      assertThat(read(FOR_CLIENTS).pem("tls.crt").equals(read("own").pem("tls.crt")))
+          .isEqualTo(settings.hasAdminPort());
+    }
+  }
+
+  @Test
+  void heldBackCertificate_hasAWarning_andIsServedWhenTheOwnerAsks() throws Exception {
     keep(BOTH, 0);
     Certificates first = read("demo-client-app");
     Certificates own = issued(List.of(HOSTS.getFirst(), "db.example"));
     secret("own", own);
-    String tls = OWN.replace("peer", "client");
+    String tls = GIVEN.formatted(", newIssuer: HoldBack");
     keepServing(first, tls, now);
     assertThat(overlap(tls, now)).get().asString().contains(weekAfter(now), "with the new names");
-    keep(settings(tls), now.plus(WEEK));
-    assertThat(read("demo-client-bundle").pems()).isEqualTo(own.pems());
+    assertThat(TlsRotationRules.heldBack(settings(tls).spec().tls().client(), keep(tls, 0)))
+        .get()
+        .asString()
+        .contains("cannot connect");
+
+    keep(tls.replace("HoldBack", "Serve"), 0);
+    assertTrust(read(FOR_CLIENTS), own);
+    assertThat(admits(read(FOR_CLIENTS), first)).isTrue();
+  }
+
+  @Test
+  void authorityThatIsOnlyRemoved_isDistrustedAtOnce() throws Exception {
+    Certificates own = issued(HOSTS);
+    Certificates leaked = issued(HOSTS);
+    secret("own", own.with("ca.crt", own.pem("ca.crt") + leaked.pem("ca.crt")));
+    keep(GIVEN.formatted(""), 0);
+    assertThat(admits(read(FOR_CLIENTS), leaked)).isTrue();
+
+    secret("own", own);
+    assertThat(overlap(GIVEN.formatted(""), now)).isEmpty();
+    assertThat(admits(read(FOR_CLIENTS), leaked)).isFalse();
+  }
+
+  @Test
+  void separateAuthority_admitsItsClients_andNoneOfTheMembersAuthority() throws Exception {
+    Certificates own = issued(HOSTS);
+    secret("own", own);
+    assertThat(keep(SEPARATE, 0).fault()).contains("Secret clients", "no certificate in ca.crt");
+    Certificates application = issued(List.of()).with("tls.key", "");
+    secret("clients", application);
+    assertThat(keep(SEPARATE, 0).fault()).isNull();
+
+    assertTrust(read(FOR_CLIENTS), application.with("ca.crt", own.pem("ca.crt")));
+    assertThat(admits(read(FOR_CLIENTS), own)).isFalse();
+    assertThat(read(FOR_CLIENTS).pems()).containsAllEntriesOf(own.pems());
+    assertThat(keep(Demo.settings("engine: Etcd, version: v3.6.18, tls: " + SEPARATE), now).fault())
+        .contains("needs the engine Kvorum");
+  }
+
+  /// The issuers of members and of clients are replaced at any step of an earlier rotation.
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void clientsOfAReplacedAuthority_stayForTheOverlap_andNoLonger(boolean isSeparate)
+      throws Exception {
+    String tls = isSeparate ? SEPARATE : GIVEN.formatted("");
+    String issuer = isSeparate ? "clients" : "own";
+    secret("own", issued(HOSTS));
+    secret("clients", issued(HOSTS));
+    keep(tls, 0);
+    var admitted = new LinkedHashSet<Certificates>();
+    var random = new SplittableRandom(1);
+    for (int i = 0; i < 40; i++) {
+      if (admits(read(FOR_CLIENTS), read(issuer))) {
+        admitted.add(read(issuer));
+      }
+      if (random.nextInt(3) == 0) {
+        secret(random.nextBoolean() ? "own" : "clients", issued(HOSTS));
+      }
+      step(settings(tls), now.plus(Duration.ofHours(i)));
+      for (Certificates each : admitted) {
+        assertThat(admits(read(FOR_CLIENTS), each)).isTrue();
+      }
+      assertThat(admits(read(FOR_CLIENTS), read(FOR_CLIENTS))).isNotEqualTo(isSeparate);
+    }
+    assertThat(admitted).hasSizeGreaterThan(2);
+
+    keep(tls, -2);
+    keep(tls, -9);
+    assertThat(read(FOR_CLIENTS))
+        .isEqualTo(
+            read("own").in(FOR_CLIENTS).with(PodTemplate.CLIENT_CA, read(issuer).pem("ca.crt")));
   }
 
   @Test
@@ -408,6 +533,8 @@ final class CertificateStepsIT {
     assertThat(keep(OWN, 0).fault()).contains("clientAuth");
     assertThat(keep(OWN.replace("peer", "client"), 0).fault()).contains("clientAuth");
     assertThat(keep(OWN.replace("peer: {", "client: {clientAuth: None, "), 0).fault()).isNull();
+    secret("clients", issued(HOSTS));
+    assertThat(keep(SEPARATE, 0).fault()).isNull();
   }
 
   @Test

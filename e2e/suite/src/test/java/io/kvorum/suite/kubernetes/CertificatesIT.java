@@ -129,9 +129,7 @@ final class CertificatesIT {
     String hosts = hosts("own");
     certificates.issue("own", hosts);
     secret("own", Map.of("tls.crt", "own.crt", "tls.key", "own.key"));
-    apply(
-        "own",
-        "replicas: 1, tls: {client: {source: Secret, secretRef: {name: own}, caOverlap: 0s}}");
+    apply("own", "replicas: 1, tls: {client: {source: Secret, secretRef: {name: own}}}");
     kubernetes.awaitCondition("own", "Stalled", "Secret own has no ca.crt");
     secret("own", "own", "ca");
     kubernetes.awaitCondition("own", "Ready", "");
@@ -148,7 +146,23 @@ final class CertificatesIT {
 
     secret("own", "own", "other");
     kubernetes.awaitCondition("own", "Ready", "");
+    kubernetes.awaitCondition("own", "CertificatesReady", "applications have until");
+    assertThat(field("own-client-bundle", "tls.crt")).isEqualTo(field("own", "tls.crt"));
+
+    // The operator sees the members' certificate although they reject its own.
+    secret("clients", Map.of("ca.crt", "ca.crt"));
+    kubernetes.patch(
+        "own",
+        "{\"tls\":{\"client\":{\"clientCASecretRef\":{\"name\":\"clients\"},\"caOverlap\":\"0s\"}}}");
+    kubernetes.awaitCondition("own", "CertificatesReady", "the earliest certificate expires");
     assertThat(field("own-client-bundle", "ca.crt")).isEqualTo(base64("other.crt"));
+    assertThat(field("own-client-bundle", "client-ca.crt")).isEqualTo(base64("ca.crt"));
+    secret("own", "own", "ca");
+    Kubernetes.await(
+        "the members' former authority is gone",
+        ClusterFixture.SETTLES,
+        () -> field("own-client-bundle", "ca.crt").equals(base64("ca.crt")));
+    kubernetes.awaitCondition("own", "Ready", "");
   }
 
   private static String field(String secret, String key) {

@@ -6,6 +6,7 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.RestoredData;
 import io.kvorum.crds.StorageSpec;
 import io.kvorum.node.standby.Phases;
+import io.kvorum.operator.certificates.TlsRotationRules;
 import io.kvorum.operator.members.SuspensionRules;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.MixedStores;
@@ -29,6 +30,9 @@ final class Warnings {
             otherCluster(cluster),
             throttled(cluster),
             StandbyHealthRules.draining(cluster.situation()),
+            TlsRotationRules.heldBack(
+                    settings.spec().tls().client(), cluster.observed().certificates())
+                .map(why -> new Finding(Reason.AWAITING_APPLICATIONS, why)),
             ignoredBootstrap(cluster),
             unusedVolumes(cluster),
             keptVolumes(cluster),
