@@ -373,9 +373,9 @@ spec:
                         type: object
                       bumpRevision:
                         default: 0
-                        description: Raises the revision by this much and marks it
-                          compacted, so that watchers start over. Use 1000000000 behind
-                          a kube-apiserver.
+                        description: Raises the revision this far above all backups
+                          in the destination and marks it compacted, so that watchers
+                          start over. Use 1000000000 behind a kube-apiserver.
                         format: int64
                         maximum: 1.0E15
                         minimum: 0.0

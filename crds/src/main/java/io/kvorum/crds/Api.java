@@ -12,6 +12,10 @@ public final class Api {
   /// The annotation in which a StoreOperation or StoreBackup keeps a copy of its status.
   public static final String SAVED_STATUS = "kvorum.io/saved-status";
 
+  /// What a restore in place or a recovery raises the revision by: more than a cluster writes in a
+  /// week, so that no lost revision is used again.
+  public static final long DEFAULT_BUMP = 1_000_000_000;
+
   /// A duration as the Gateway API writes it, such as `90s` or `1h30m`.
   static final String DURATION = "^([0-9]{1,5}(h|m|s|ms)){1,4}$";
 

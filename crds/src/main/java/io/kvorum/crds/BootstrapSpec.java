@@ -109,7 +109,7 @@ public record BootstrapSpec(
           @Min(0)
           @Max(Api.LARGEST_BUMP)
           @JsonPropertyDescription(
-              "Raises the revision by this much and marks it compacted, so that watchers start over. Use 1000000000 behind a kube-apiserver.")
+              "Raises the revision this far above all backups in the destination and marks it compacted, so that watchers start over. Use 1000000000 behind a kube-apiserver.")
           Long bumpRevision,
       @JsonPropertyDescription("Customizes the Job that restores. Default: as in backupRef.")
           @Nullable JobSpec job) {}

@@ -1,9 +1,9 @@
 package io.kvorum.plugin;
 
+import io.kvorum.crds.Api;
 import io.kvorum.crds.OperationType;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreOperationSpec;
-import io.kvorum.operator.recovery.VolumeJobs;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.Objects;
@@ -47,7 +47,7 @@ final class RecoverCommand extends OperationCommand {
         names = "--bump-revision",
         paramLabel = "N",
         description = "Raise the revision by N, so that none is used twice. Default: 1000000000.")
-    long bumpRevision = VolumeJobs.DEFAULT_BUMP;
+    long bumpRevision = Api.DEFAULT_BUMP;
 
     @Option(
         names = "--skip-save",

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.crds.Api;
 import io.kvorum.crds.BootstrapSpec;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreBackupScheduleStatus;
@@ -11,7 +12,6 @@ import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.PodPolicy;
-import io.kvorum.operator.recovery.VolumeJobs;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -207,7 +207,7 @@ record RecoveryView(
             null,
             null,
             BootstrapSpec.IfEmpty.FAIL,
-            VolumeJobs.DEFAULT_BUMP,
+            Api.DEFAULT_BUMP,
             schedule.getSpec().job());
     var patch = JSON.createArrayNode();
     ObjectNode metadata = patch.addObject().put("op", "add").put("path", "/metadata");

@@ -1,5 +1,6 @@
 package io.kvorum.operator.backup;
 
+import io.kvorum.crds.Api;
 import io.kvorum.crds.BackupType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
@@ -150,6 +151,11 @@ public final class SchedulePlanner {
     if (newest == null) {
       return settings.spec().firstBackup() == StoreBackupScheduleSpec.FirstBackup.IMMEDIATE
           || observed.source().restoredFrom() != null;
+    }
+    // After a promotion, a restore of the newest backup would end below what clients have seen.
+    if (newest.revision() != null
+        && observed.revision().orElse(0) - newest.revision() >= Api.DEFAULT_BUMP) {
+      return true;
     }
     // Old volumes are back. Only a backup reports that.
     boolean wentBack =

@@ -28,7 +28,6 @@ public enum JobFields {
           new Advice(
               "--supersede=(\\S+) --supersede-by=([\\w-]+)",
               "the schedule's spec.supersede to {timelines: [$1], by: $2}"),
-          new Advice("--bump-revision", "%1$sbumpRevision"),
           new Advice("--hold-bytes", "spec.deltas.maxHeldHistory of the schedule"),
           new Advice(" but --skip-hash-check=false", ""),
           new Advice("^--endpoints names", "the Job has reached"),

@@ -2,6 +2,7 @@ package io.kvorum.operator.recovery;
 
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kvorum.crds.Api;
 import io.kvorum.crds.BackupDestination;
 import io.kvorum.crds.BootstrapSpec;
 import io.kvorum.crds.Defaults;
@@ -42,9 +43,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The Jobs that work on members' volumes: a restore, a recovery, and an inspection of a survivor.
 public final class VolumeJobs {
-
-  /// More revisions than a cluster writes in a week, so that no lost revision is used again.
-  public static final long DEFAULT_BUMP = 1_000_000_000;
 
   private static final String FOR_ETCD = CtlJob.WORK_DIR + "/member";
   private static final String SURVIVOR_MOUNT = "/mnt/survivor";
@@ -243,7 +241,7 @@ public final class VolumeJobs {
             name,
             options,
             claim.getMetadata().getLabels().get(Labels.FORMER_CLUSTER_ID),
-            DEFAULT_BUMP));
+            Api.DEFAULT_BUMP));
   }
 
   /// A kept claim was retired, was left by an earlier cluster, or has lost its member and its Pod.
@@ -283,7 +281,7 @@ public final class VolumeJobs {
                 null,
                 asked.at(),
                 BootstrapSpec.IfEmpty.FAIL,
-                DEFAULT_BUMP,
+                Api.DEFAULT_BUMP,
                 schedule
                     .filter(_ -> asked.job() == null)
                     .map(each -> each.getSpec().job())

@@ -84,6 +84,18 @@ final class SchedulePlannerTest {
   }
 
   @Test
+  void promotedCluster_isSavedAtOnce_andOnlyOnce() {
+    ScheduleSimulation world = settled();
+    world.hasDeltas = false;
+    world.revision += 10_000_000_000L;
+    world.run(ofMinutes(1));
+    assertThat(world.starts(FULL)).hasSize(1);
+
+    world.run(ofHours(1));
+    assertThat(world.starts(FULL)).hasSize(1);
+  }
+
+  @Test
   void oldVolumes_areSavedAtOnce_andTheForkIsShownUntilAPersonChooses() {
     ScheduleSimulation world = settled();
     world.hasDeltas = false;

@@ -13,7 +13,6 @@ import io.kvorum.node.backup.catalog.ArchiveSummary;
 import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.backup.catalog.BackupName;
 import io.kvorum.node.backup.restore.RestorePoint;
-import io.kvorum.node.backup.restore.Retrieval;
 import io.kvorum.node.backup.retention.Pruner;
 import io.kvorum.node.backup.retention.RetentionPolicy;
 import io.kvorum.node.backup.save.BackupOutcome;
@@ -82,17 +81,6 @@ final class ArchiveTest {
     assertThat(newest().state().keysAt(1_001)).isEqualTo(fixture.store.state().keysAt(1_001));
     assertThat(fixture.restore(new RestorePoint.AtRevision(1_000), "").state().keysAt(1_000))
         .containsKey("last");
-  }
-
-  @Test
-  void bumpThatEndsBelowAPromotion_isRejected() {
-    writeAnd(Run.FULL);
-    fixture.store.compactRevision = 1_000;
-    fixture.run(Run.FULL);
-    ThrowingCallable tooSmall = () -> Retrieval.requireSufficientBump(fixture.catalog(), 2, 100);
-    assertThat(rejection(tooSmall, Reason.OUT_OF_RANGE)).endsWith("--bump-revision to 1098");
-    Retrieval.requireSufficientBump(fixture.catalog(), 2, 1_098);
-    Retrieval.requireSufficientBump(fixture.catalog(), 2, 0);
   }
 
   @Test

@@ -4,12 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.etcdformat.BackupFile;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// What the commands on data directories print and report.
 final class DataDirectoryCommandsTest {
+  private static final String COMPACTED = "--mark-compacted";
+
   @TempDir Path directory;
 
   @Test
@@ -30,6 +36,42 @@ final class DataDirectoryCommandsTest {
     String saved = directory.resolve("saved.db").toString();
     assertThat(succeed("save-snapshot", saved, flag).output()).contains("SHA256");
     assertThat(succeed("snapshot", "status", saved).errors()).isEmpty();
+  }
+
+  /// The cluster has a backup at revision 1, and one after a promotion.
+  @Test
+  void earlierBackup_isBumpedPastTheLaterOnes() throws IOException {
+    Path backup = directory.resolve("empty.db");
+    BackupFile.writeEmpty(backup);
+    String archive = Files.createDirectory(directory.resolve("archive")).toString();
+    succeed("restore", backup.toString(), data("early"));
+    succeed("restore", backup.toString(), data("late"), "--bump-revision=5000", COMPACTED);
+    for (String name : List.of("early", "late")) {
+      String from = directory.resolve(name).toString();
+      succeed("restore", from, "--from-data-dir", "--save-to=" + archive, data(name + "-copy"));
+    }
+    Function<List<String>, CommandRun> restore =
+        flags ->
+            CommandRun.of(
+                Stream.concat(
+                        Stream.of(
+                            "restore", archive, "--revision=1", "--bump-revision=100", COMPACTED),
+                        flags.stream())
+                    .toArray(String[]::new));
+
+    CommandRun alone = restore.apply(List.of(data("alone")));
+    assertThat(alone.exitCode()).as(alone.errors()).isZero();
+    assertThat(succeed("inspect", data("alone"), "-w", "json").output())
+        .contains("\"revision\":5101,");
+
+    String two = "--initial-cluster=default=http://localhost:2380,other=http://localhost:2381";
+    assertThat(restore.apply(List.of(data("first"), two)).errors())
+        .contains("set --bump-from=5001 for every member");
+    assertThat(restore.apply(List.of(data("first"), two, "--bump-from=5001")).exitCode()).isZero();
+  }
+
+  private String data(String name) {
+    return "--data-dir=" + directory.resolve(name);
   }
 
   @Test

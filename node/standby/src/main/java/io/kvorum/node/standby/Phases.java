@@ -31,11 +31,14 @@ public final class Phases {
 
   private static final int FENCE_BITS = 40;
 
-  /// As a restore's default.
-  private static final long BUMP = 1_000_000_000;
+  /// Ten times a restore's default. It also covers clocks that are eleven days apart.
+  private static final long LEAST_BUMP = 10_000_000_000L;
 
-  /// More than most stores write. Five promotions stay below 10^14, which Lua prints exactly.
+  /// More than most stores write.
   private static final long BUMP_PER_MILLI = 10;
+
+  /// It bounds the revisions that a wrong clock wastes. Lua prints them exactly only below 10^14.
+  private static final Duration LONGEST_SILENCE = Duration.ofDays(365);
 
   private Phases() {}
 
@@ -71,14 +74,25 @@ public final class Phases {
   /// The revision at which a promoted standby opens; 0 for any other transition. Clients may have
   /// seen the revisions of lost writes, so those are never used again.
   ///
-  /// The source may have been restored or promoted without an agent seeing it. So the bump grows
-  /// with the time: any constant would be the source's too.
+  /// The bump covers what the source may have done since the last contact: writes, restores, and a
+  /// promotion of its own.
   public static long bumpTo(StandbyState from, StandbyRecord to, long unixMillis) {
-    return from.getRecord().getPhase() == Phase.SOURCE_LOST && takesWrites(to)
-        ? Math.max(from.getRevision(), from.getRecord().getSource().getRevision())
-            + BUMP
-            + BUMP_PER_MILLI * unixMillis
+    StandbyRecord record = from.getRecord();
+    return record.getPhase() == Phase.SOURCE_LOST && takesWrites(to)
+        ? Math.max(from.getRevision(), record.getSource().getRevision())
+            + LEAST_BUMP
+            + BUMP_PER_MILLI * silence(record, unixMillis).toMillis()
         : 0;
+  }
+
+  /// The time since the last contact. A clock that is behind the contact counts like one as far
+  /// ahead, so one that was reset gives the longest silence.
+  private static Duration silence(StandbyRecord record, long unixMillis) {
+    Duration since =
+        Duration.ofMillis(unixMillis).minusMillis(record.getCompleteUnixMillis()).abs();
+    return record.getCompleteUnixMillis() == 0 || since.compareTo(LONGEST_SILENCE) > 0
+        ? LONGEST_SILENCE
+        : since;
   }
 
   /// Whether the standby's clients can write.

@@ -82,7 +82,8 @@ final class ArchiveRestore {
           BackupCommands.saveFirst(run, run.flags().values().text("save-first").equals("delta"));
         }
         long beganNanos = System.nanoTime();
-        restored = restoreFile(run, request, source.fetch(report), source);
+        Path file = source.fetch(report);
+        restored = restoreFile(run, pastAllBackups(request, source), file, source);
         long millis = Duration.ofNanos(System.nanoTime() - beganNanos).toMillis();
         report.put("restoreSeconds", millis / 1_000.0);
       } else {
@@ -111,6 +112,13 @@ final class ArchiveRestore {
               .formatted(revision, restored.keys(), restored.leases(), clusterId));
       return report;
     }
+  }
+
+  /// A later backup shows revisions that clients have seen, as after a promotion.
+  private static RestoreRequest pastAllBackups(RestoreRequest request, RestoreSource source) {
+    return request.options().bumpRevision() > 0 && request.isForOneMember()
+        ? request.bumpingFrom(source.highestRevision())
+        : request;
   }
 
   private static RestoreResult restoreFile(

@@ -2,6 +2,7 @@ package io.kvorum.node.agent.backupjob;
 
 import com.google.common.io.ByteStreams;
 import io.kvorum.node.agent.migration.ImportSource;
+import io.kvorum.node.agent.offline.OfflineFlags;
 import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.backup.ArchiveException.Reason;
 import io.kvorum.node.backup.ProgressStream;
@@ -22,6 +23,7 @@ import io.kvorum.node.cli.flags.FlagValues;
 import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.datadir.offline.Inspection;
 import io.kvorum.node.datadir.offline.MemberSummary;
+import io.kvorum.node.datadir.offline.RestoreRequest;
 import io.kvorum.node.datadir.offline.RestoreRequest.Origin;
 import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.SyncingOutput;
@@ -59,6 +61,11 @@ sealed interface RestoreSource extends AutoCloseable {
   /// After [#fetch]: what gives the store its part in a live migration.
   default Origin origin() {
     return new Origin.Backup();
+  }
+
+  /// The highest revision that clients may have seen, if the source knows more than its file.
+  default long highestRevision() {
+    return 0;
   }
 
   /// Tells by the flags and the address what the source is.
@@ -144,14 +151,34 @@ sealed interface RestoreSource extends AutoCloseable {
       }
       var retrieval = new Retrieval(catalog, run.work(), run::progress);
       ChainTarget target = retrieval.find(point, run.flags().backupName("backup"));
-      if (!run.flags().values().isSet("bump-from")) {
-        long bump = run.flags().count("bump-revision");
-        Retrieval.requireSufficientBump(catalog, target.revision(), bump);
-      }
+      requireSufficientBump(target.revision());
       Retrieval.Retrieved retrieved = retrieval.retrieve(target);
       put(report, catalog, retrieved.route().all().getLast(), target);
       report.warn(retrieval.warnings());
       return retrieved.file();
+    }
+
+    /// Clients may have moved between timelines, so all of them count.
+    @Override
+    public long highestRevision() {
+      return new ArchiveListing(destination).highestRevision();
+    }
+
+    /// Several members must get the same revision while the archive may grow. So their bump cannot
+    /// count from its end.
+    private void requireSufficientBump(long revision) {
+      RestoreRequest request = new OfflineFlags(run.flags().values()).restore();
+      long bump = request.options().bumpRevision();
+      if (bump == 0 || request.isForOneMember() || run.flags().values().isSet("bump-from")) {
+        return;
+      }
+      long highest = highestRevision();
+      if (bump <= highest - revision) {
+        throw new ArchiveException(
+            Reason.OUT_OF_RANGE,
+            "a backup has revision %d, so watchers would miss writes; set --bump-from=%1$d for every member"
+                .formatted(highest));
+      }
     }
 
     @Override

@@ -29,6 +29,15 @@ public final class ArchiveListing {
     return new Ancestry(catalogs.values().stream().map(Catalog::timeline).toList());
   }
 
+  /// The highest revision of any backup; 0 if there is none.
+  public long highestRevision() {
+    return catalogs.values().stream()
+        .flatMap(catalog -> catalog.backups().stream())
+        .mapToLong(BackupName::revision)
+        .max()
+        .orElse(0);
+  }
+
   public Catalog catalog(Timeline timeline) {
     return catalogs.computeIfAbsent(
         timeline.id(),

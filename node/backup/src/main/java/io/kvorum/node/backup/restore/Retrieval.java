@@ -93,18 +93,6 @@ public final class Retrieval {
         : find(new RestorePoint.AtRevision(revision), backupName);
   }
 
-  /// Rejects a bump that ends below a later backup, as after a promotion. It does not raise the
-  /// bump: the members of one cluster must get the same revision, while the archive may grow.
-  public static void requireSufficientBump(Catalog catalog, long revision, long bump) {
-    long highest = catalog.backups().stream().mapToLong(BackupName::revision).max().orElse(0);
-    if (bump > 0 && bump <= highest - revision) {
-      throw new ArchiveException(
-          Reason.OUT_OF_RANGE,
-          "the store has reached revision %d, so its watchers would miss writes; set --bump-revision to %d"
-              .formatted(highest, highest - revision + bump));
-    }
-  }
-
   private BackupName named(String text) {
     return BackupName.parse(text)
         .filter(catalog.backups()::contains)

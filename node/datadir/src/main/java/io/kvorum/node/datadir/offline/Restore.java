@@ -68,9 +68,9 @@ public final class Restore {
       long compact,
       OperatorAccounts accounts) {
 
-    Options withoutBump() {
+    Options withBump(long revisions, long from) {
       return new Options(
-          dataDirectory, logDirectory, skipHashCheck, 0, bumpFrom, compact, accounts);
+          dataDirectory, logDirectory, skipHashCheck, revisions, from, compact, accounts);
     }
   }
 

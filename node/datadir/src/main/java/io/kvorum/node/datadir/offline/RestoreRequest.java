@@ -30,6 +30,19 @@ public record RestoreRequest(
     record Copy(Path dataDirectory) implements Origin {}
   }
 
+  public boolean isForOneMember() {
+    return member.initialMembers().size() == 1;
+  }
+
+  /// The same restore, whose bump counts at least from this revision.
+  public RestoreRequest bumpingFrom(long revision) {
+    return new RestoreRequest(
+        options.withBump(options.bumpRevision(), Math.max(options.bumpFrom(), revision)),
+        member,
+        fences,
+        ifMissing);
+  }
+
   /// Returns the result of a finished restore that counts. Without one, it fails unless the
   /// directory is free. It changes nothing.
   public Optional<RestoreResult> checkTarget() {
@@ -57,7 +70,7 @@ public record RestoreRequest(
               migrationOf(original, backup.toAbsolutePath().resolveSibling(""), progress);
         };
     // An import keeps its source's revisions. A copy of a standby may have missed the opening.
-    Restore.Options effective = origin instanceof Origin.Import ? options.withoutBump() : options;
+    Restore.Options effective = origin instanceof Origin.Import ? options.withBump(0, 0) : options;
     return new Restore(backup, effective, migration, member, progress).run();
   }
 

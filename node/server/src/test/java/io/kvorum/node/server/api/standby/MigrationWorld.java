@@ -567,7 +567,7 @@ final class MigrationWorld {
     downUntil.put(Side.SOURCE, Long.MAX_VALUE);
     holderAt = null;
     StandbyState.Builder lost = StandbyState.newBuilder().setRevision(source.view.revision());
-    lost.getRecordBuilder().setPhase(Phase.SOURCE_LOST);
+    lost.getRecordBuilder().setPhase(Phase.SOURCE_LOST).setCompleteUnixMillis(now);
     long bumped =
         random.nextBoolean()
             ? lost.getRevision() + 1_000_000_000
