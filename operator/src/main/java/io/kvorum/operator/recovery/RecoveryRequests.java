@@ -89,7 +89,7 @@ public final class RecoveryRequests {
     }
     Optional<String> delay = recovery == null ? delay(s, request) : Optional.empty();
     if (delay.isPresent()) {
-      return request.progress().to(Phase.WAITING, Reason.MEMBERS_STARTING, delay.get());
+      return request.progress().to(Phase.WAITING, Reason.QUEUED, delay.get());
     }
     boolean mustWait =
         recovery != null
@@ -206,7 +206,7 @@ public final class RecoveryRequests {
             "a quorum responds (%s); if it elects no leader, check the network between the members"
                 .formatted(names(alive)))
         : reject(
-            Reason.MEMBERS_READY,
+            Reason.UNREACHABLE,
             ("Kubernetes reports a quorum as alive (%s), although the operator cannot reach all of"
                     + " it; the store may still be serving")
                 .formatted(names(alive)));
@@ -247,7 +247,7 @@ public final class RecoveryRequests {
     return back.size() < recovery.shortfall().voters()
         ? Optional.empty()
         : reject(
-            Reason.NODES_RETURNED,
+            Reason.QUORUM_AVAILABLE,
             "enough nodes are ready again for a quorum of the old members: "
                 + String.join(", ", back));
   }
@@ -265,7 +265,7 @@ public final class RecoveryRequests {
     boolean known = survivor.volume() instanceof ReadResult.Known<VolumeState>;
     return DataSafety.hasLostData(survivor) || (known && !DataSafety.hasData(survivor))
         ? reject(
-            Reason.NO_VOLUME,
+            Reason.VOLUME_LOST,
             "the volume of %s is gone, empty or being deleted; choose another survivor, or restore a backup"
                 .formatted(name))
         : Optional.empty();

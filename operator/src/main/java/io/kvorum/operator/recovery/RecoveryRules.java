@@ -275,7 +275,7 @@ public final class RecoveryRules {
                 : oldPods(s)
                     .findFirst()
                     .map(pod ->
-                        fail(s, recovery, Reason.MEMBER_RETURNED, pod + " has a Pod again")));
+                        fail(s, recovery, Reason.RECOVERY_BLOCKED, pod + " has a Pod again")));
   }
 
   private static Stream<String> oldPods(Situation s) {
@@ -414,7 +414,7 @@ public final class RecoveryRules {
               fail(
                   s,
                   recovery,
-                  Reason.NEW_VOLUME_LOST,
+                  Reason.RECOVERY_BLOCKED,
                   "PersistentVolumeClaim %s was deleted, or belongs to something else; try again"
                       .formatted(candidate.name())));
     };

@@ -96,7 +96,7 @@ final class LostQuorumIT {
             "it has failed",
             operation -> operation.at("/status/phase").asText().equals("Failed"));
     assertThat(rejected.path("status").findValuesAsText("reason"))
-        .containsAnyOf("QuorumAvailable", "MembersReady");
+        .containsAnyOf("QuorumAvailable", "Unreachable");
 
     kubernetes.powerOn(nodes.getLast());
     kubernetes.awaitSettled("lost", 3, BOUND);

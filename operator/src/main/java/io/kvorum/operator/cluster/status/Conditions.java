@@ -131,7 +131,7 @@ final class Conditions {
         .or(() -> settled ? pendingRollout() : progressing())
         .or(() ->
             TlsRotationRules.progress(observed.certificates())
-                .map(what -> new Finding(Reason.CERTIFICATES_ROTATING, what)))
+                .map(what -> new Finding(Reason.PROGRESSING, what)))
         .or(cluster::unfinished)
         .or(this::unreadyPod)
         .or(stalls::expandingVolume)
@@ -213,8 +213,7 @@ final class Conditions {
     return switch (change) {
       case BOOTSTRAP_CLUSTER -> Reason.FORMING;
       case ADOPT_VOLUMES -> Reason.ADOPTING_VOLUMES;
-      case RECOVER_QUORUM -> Reason.RECOVERING;
-      case RESTORE_CLUSTER -> Reason.RESTORING;
+      case RECOVER_QUORUM, RESTORE_CLUSTER -> Reason.RESTORING;
       case ADD_MEMBER -> Reason.ADDING_MEMBER;
       case REMOVE_MEMBER -> Reason.REMOVING_MEMBER;
       case REPLACE_MEMBER -> Reason.REPLACING_MEMBER;
@@ -289,7 +288,7 @@ final class Conditions {
             .map(fault -> new Finding(Reason.INVALID_CERTIFICATES, fault))
             .or(() ->
                 TlsRotationRules.progress(observed.certificates())
-                    .map(what -> new Finding(Reason.CERTIFICATES_ROTATING, what)));
+                    .map(what -> new Finding(Reason.PROGRESSING, what)));
     list.add(
         ConditionType.CERTIFICATES_READY,
         problem.isEmpty(),
@@ -301,7 +300,7 @@ final class Conditions {
                 observed.certificates().expiries().values().stream()
                     .min(Comparator.naturalOrder())
                     .map(end -> asExpected("the earliest certificate expires at " + end)))
-            .orElse(new Finding(Reason.TLS_DISABLED, "TLS is disabled")));
+            .orElse(asExpected("TLS is disabled")));
   }
 
   private void addDataLossPossible(ConditionList list) {
@@ -320,10 +319,7 @@ final class Conditions {
           false,
           asExpected("the operator knows of no recovery from a lost quorum"));
     } else if (recovery.stage() == RecoveryRecord.Stage.ACKNOWLEDGED || recovery.inPlace()) {
-      list.add(
-          ConditionType.DATA_LOSS_POSSIBLE,
-          false,
-          new Finding(Reason.ACKNOWLEDGED, recovery.loss()));
+      list.add(ConditionType.DATA_LOSS_POSSIBLE, false, asExpected(recovery.loss()));
     } else {
       list.add(
           ConditionType.DATA_LOSS_POSSIBLE,
