@@ -180,10 +180,12 @@ spec:
                   have it.
                 type: boolean
               secretMetadata:
-                description: Labels and annotations of that Secret.
+                description: Labels and annotations of that Secret. A value has at
+                  most 1,024 characters.
                 properties:
                   annotations:
                     additionalProperties:
+                      maxLength: 1024
                       type: string
                     description: Annotations to add.
                     maxProperties: 64
@@ -195,6 +197,7 @@ spec:
                         && !key.startsWith('kvorum.io/'))
                   labels:
                     additionalProperties:
+                      maxLength: 1024
                       pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$
                       type: string
                     description: Labels to add.

@@ -43,7 +43,8 @@ public record StoreUserSpec(
         @JsonPropertyDescription(
             "Name of the Secret that the operator writes for applications. Default: NAME-credentials. It cannot be changed.")
         @Nullable String secretName,
-    @JsonPropertyDescription("Labels and annotations of that Secret.")
+    @JsonPropertyDescription(
+            "Labels and annotations of that Secret. A value has at most 1,024 characters.")
         @Nullable MetadataSpec secretMetadata,
     @Default("Reject")
         @JsonPropertyDescription(

@@ -8,6 +8,8 @@ import io.fabric8.crdv2.generator.CRDGenerator;
 import io.fabric8.crdv2.generator.CRDPostProcessor;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceDefinition;
+import io.fabric8.kubernetes.api.model.apiextensions.v1.JSONSchemaProps;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kvorum.testkit.Golden;
 import io.kvorum.testkit.ProjectRoot;
 import java.io.ByteArrayOutputStream;
@@ -24,6 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /// The CRDs in the chart match the Java types. `-Dgolden=rewrite` regenerates them.
@@ -68,6 +71,40 @@ final class CrdYamlTest {
   void referencePageIsGeneratedFromTheYaml() throws IOException {
     Golden.file(
         ProjectRoot.find().resolve("docs/run/resources.md"), ReferencePage.of(generate().values()));
+  }
+
+  /// A ResourceQuota bounds the number of a tenant's objects, and only the schema their size.
+  @Test
+  void specOfAStoreUser_isBounded() throws IOException {
+    JSONSchemaProps root =
+        new KubernetesSerialization()
+            .unmarshal(generate().get("storeusers.kvorum.io.yaml"), CustomResourceDefinition.class)
+            .getSpec()
+            .getVersions()
+            .getFirst()
+            .getSchema()
+            .getOpenAPIV3Schema();
+    assertThat(maxCharacters(Objects.requireNonNull(root.getProperties().get("spec"))))
+        .isLessThan(384 * 1024);
+  }
+
+  private static double maxCharacters(JSONSchemaProps field) {
+    if (field.getItems() != null) {
+      return bound(field.getMaxItems()) * maxCharacters(field.getItems().getSchema());
+    }
+    if (field.getAdditionalProperties() != null) {
+      return bound(field.getMaxProperties())
+          * maxCharacters(field.getAdditionalProperties().getSchema());
+    }
+    if (field.getXKubernetesPreserveUnknownFields() != null
+        || ("string".equals(field.getType()) && field.getEnum().isEmpty())) {
+      return bound(field.getMaxLength());
+    }
+    return field.getProperties().values().stream().mapToDouble(CrdYamlTest::maxCharacters).sum();
+  }
+
+  private static double bound(@Nullable Long limit) {
+    return limit == null ? Double.POSITIVE_INFINITY : limit.doubleValue();
   }
 
   @Test

@@ -35,6 +35,8 @@ final class SchemaConventions {
   private static final String TIME =
       "^[-0-9]{10}T[:0-9]{8}(\\.[0-9]{1,9})?(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$";
 
+  private static final long MAX_TENANT_STRING = 1024;
+
   /// The key of each list whose entries have one.
   private static final Map<String, String> LIST_KEYS =
       Map.of("conditions", "type", "warnings", "reason", "members", "name", "pullSecrets", "name");
@@ -106,10 +108,18 @@ final class SchemaConventions {
     }
   }
 
-  /// One object that the operator cannot read would stop the watch of all others.
+  /// One object that the operator cannot read or hold would stop the watch of all others.
   private static void admitOnlyReadable(String name, JSONSchemaProps field) {
     if (name.equals("limits") || name.equals("requests")) {
       field.getAdditionalProperties().getSchema().setPattern(RESOURCE);
+    }
+    // A tenant writes this, and the operator caches it.
+    if (name.equals("secretMetadata")) {
+      field
+          .getProperties()
+          .values()
+          .forEach(
+              map -> map.getAdditionalProperties().getSchema().setMaxLength(MAX_TENANT_STRING));
     }
     if (name.equals("at")) {
       Objects.requireNonNull(field.getProperties().get("time")).setPattern(TIME);

@@ -1,18 +1,14 @@
 package io.kvorum.operator;
 
+import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.javaoperatorsdk.operator.Operator;
 import io.javaoperatorsdk.operator.OperatorException;
-import io.javaoperatorsdk.operator.RegisteredController;
-import io.javaoperatorsdk.operator.api.config.ConfigurationService;
 import io.javaoperatorsdk.operator.api.config.ConfigurationServiceOverrider;
 import io.javaoperatorsdk.operator.api.config.ControllerConfigurationOverrider;
-import io.javaoperatorsdk.operator.api.monitoring.AggregatedMetrics;
-import io.javaoperatorsdk.operator.health.InformerHealthIndicator;
-import io.javaoperatorsdk.operator.health.InformerWrappingEventSourceHealthIndicator;
 import io.javaoperatorsdk.operator.processing.event.rate.LinearRateLimiter;
 import io.javaoperatorsdk.operator.processing.retry.GenericRetry;
 import io.kvorum.node.net.background.BackgroundFailures;
@@ -26,16 +22,17 @@ import io.kvorum.operator.cluster.status.OperatorMetrics;
 import io.kvorum.operator.kubernetes.EventRecorder;
 import io.kvorum.operator.kubernetes.KubernetesClients;
 import io.kvorum.operator.kubernetes.OpenShift;
-import io.kvorum.operator.kubernetes.Stubs;
+import io.kvorum.operator.kubernetes.Pages;
+import io.kvorum.operator.kubernetes.TrimmingStore;
 import io.kvorum.operator.kubernetes.WriteGuard;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.store.SeenRevisions;
+import io.kvorum.operator.workarounds.Watches;
 import java.io.IOException;
 import java.security.Security;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -140,7 +137,9 @@ public final class Main {
             options,
             () ->
                 !started.get()
-                    || (isAlive(operator) && !reconciler.hangs() && !prerequisites.mayWatchMore()),
+                    || (Watches.areAlive(operator)
+                        && !reconciler.hangs()
+                        && !prerequisites.mayWatchMore()),
             started::get);
     health.serve(metrics);
     operator.start();
@@ -164,7 +163,7 @@ public final class Main {
     InstantSource clock = InstantSource.system();
     operator.register(
         new BackupReconciler(client, clusters, events, clock),
-        overrider -> configure(overrider, options));
+        overrider -> configureTrimmed(overrider, options));
     operator.register(
         new ScheduleReconciler(
             client, clusters, events, new BackupMetrics(metrics.registry()), clock),
@@ -186,10 +185,9 @@ public final class Main {
       LeaderElection leadership,
       OperatorOptions options,
       OperatorMetrics metrics) {
-    KubernetesClient client = guard.newInformerClient();
-    var hooks = new AggregatedMetrics(List.of(metrics, new Recreations()));
+    KubernetesClient client = guard.client();
     var operator =
-        new Operator(overrider -> configure(overrider.withMetrics(hooks), client, leadership)) {
+        new Operator(overrider -> configure(overrider.withMetrics(metrics), client, leadership)) {
           @Override
           public void stop() {
             guard.close();
@@ -205,21 +203,8 @@ public final class Main {
     // must not stop the repairs of all clusters.
     guard.openWhile(operator::awaitStart);
     operator.register(reconciler, overrider -> configure(overrider, options));
-    operator.register(
-        new OperationReconciler(guard.client()), overrider -> configure(overrider, options));
-    var executor = new NamespaceExecutor();
-    // The SDK takes a controller's executor from the service that has made its configuration.
-    var users =
-        ControllerConfigurationOverrider.override(
-            ConfigurationService.newOverriddenConfigurationService(overrider ->
-                    overrider
-                        .withKubernetesClient(client)
-                        .withCacheSyncTimeout(SYNC_LIMIT)
-                        .withMetrics(new AggregatedMetrics(List.of(metrics, executor)))
-                        .withExecutorService(executor))
-                .getConfigurationFor(reconciler.users()));
-    configure(users, options);
-    operator.register(reconciler.users(), users.build());
+    operator.register(new OperationReconciler(client), overrider -> configure(overrider, options));
+    operator.register(reconciler.users(), overrider -> configureTrimmed(overrider, options));
     return operator;
   }
 
@@ -245,10 +230,15 @@ public final class Main {
         .withUseSSAToPatchPrimaryResource(false);
   }
 
+  private static <T extends HasMetadata> void configureTrimmed(
+      ControllerConfigurationOverrider<T> overrider, OperatorOptions options) {
+    configure(overrider.withItemStore(TrimmingStore.of(options.namespaces())), options);
+  }
+
   private static void configure(
       ControllerConfigurationOverrider<?> overrider, OperatorOptions options) {
     overrider
-        .withInformerListLimit(Stubs.PAGE_SIZE)
+        .withInformerListLimit(Pages.SIZE)
         .withRateLimiter(new LinearRateLimiter(RATE_PERIOD, PASSES_PER_PERIOD))
         .withRetry(
             new GenericRetry()
@@ -261,22 +251,5 @@ public final class Main {
     } else {
       overrider.settingNamespaces(options.namespaces());
     }
-  }
-
-  /// Whether all caches follow the API server. An operator that has not started counts as alive.
-  @SuppressWarnings("removal") // The SDK's own check passes a watch that never reconnects.
-  static boolean isAlive(Operator operator) {
-    var runtime = operator.getRuntimeInfo();
-    if (!runtime.isStarted()) {
-      return true;
-    }
-    var informers = new ArrayList<InformerHealthIndicator>();
-    for (RegisteredController<?> controller : runtime.getRegisteredControllers()) {
-      for (InformerWrappingEventSourceHealthIndicator<?> source :
-          controller.getControllerHealthInfo().informerEventSourceHealthIndicators().values()) {
-        informers.addAll(source.informerHealthIndicators().values());
-      }
-    }
-    return informers.stream().allMatch(informer -> informer.isRunning() && informer.isWatching());
   }
 }

@@ -41,6 +41,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -562,13 +563,19 @@ final class ClusterReconcilerTest {
         });
   }
 
-  static Operator start(KubernetesClient client, OperatorMetrics metrics) {
+  static Operator start(KubernetesClient client, OperatorMetrics metrics, String... flags) {
     return start(
-        new WriteGuard(client, null, System::nanoTime), metrics, ClusterReconciler.STALE_AFTER);
+        new WriteGuard(client, null, System::nanoTime),
+        metrics,
+        ClusterReconciler.STALE_AFTER,
+        flags);
   }
 
-  private static Operator start(WriteGuard guard, OperatorMetrics metrics, Duration staleAfter) {
-    OperatorOptions options = OperatorOptions.parse(List.of("--leader-elect=false"), Map.of());
+  private static Operator start(
+      WriteGuard guard, OperatorMetrics metrics, Duration staleAfter, String... flags) {
+    var arguments = new ArrayList<>(List.of(flags));
+    arguments.add("--leader-elect=false");
+    OperatorOptions options = OperatorOptions.parse(arguments, Map.of());
     KubernetesClient client = guard.client();
     var reconciler =
         new ClusterReconciler(

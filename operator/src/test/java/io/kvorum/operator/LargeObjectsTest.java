@@ -2,8 +2,9 @@ package io.kvorum.operator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.NodeBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.base.CustomResourceDefinitionContext;
 import io.javaoperatorsdk.operator.Operator;
@@ -15,8 +16,6 @@ import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.crds.StoreUserSpec;
 import io.kvorum.operator.cluster.status.OperatorMetrics;
-import io.kvorum.operator.model.ObservedState.BootstrapState;
-import io.kvorum.operator.objects.ClusterObjects;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.testkit.Await;
@@ -28,7 +27,7 @@ import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/// The whole operator beside objects that are too large for its caches.
+/// The whole operator beside objects with large parts that it does not read.
 final class LargeObjectsTest {
   private static final Duration BOUND = Duration.ofMinutes(1);
   private static final Map<String, String> LARGE = Map.of("a", "x".repeat(70_000));
@@ -37,7 +36,7 @@ final class LargeObjectsTest {
   @AutoClose private final KubernetesClient client = server.createClient();
 
   @Test
-  void largeObjects_areServed_butNotKept() throws InterruptedException {
+  void unreadParts_areNotCached_andSurviveTheOperatorsWrites() throws InterruptedException {
     server.expectCustomResource(
         CustomResourceDefinitionContext.fromCustomResourceType(StoreCluster.class));
     server.expectCustomResource(
@@ -48,19 +47,26 @@ final class LargeObjectsTest {
     StoreMember member = Demo.member(settings);
     member.getMetadata().setAnnotations(LARGE);
     client.resource(member).create();
-    ConfigMap map = ClusterObjects.bootstrapState(settings, BootstrapState.NEW);
-    map.setData(LARGE);
-    client.resource(map).create();
+    client
+        .resource(
+            new NodeBuilder()
+                .withNewMetadata()
+                .withName("a")
+                .withAnnotations(LARGE)
+                .endMetadata()
+                .withNewStatus()
+                .addNewImage()
+                .withNames("x".repeat(70_000))
+                .endImage()
+                .endStatus()
+                .build())
+        .create();
     var user = new StoreUser();
     user.getMetadata().setName("app");
+    user.getMetadata().setAnnotations(LARGE);
+    user.getMetadata().setLabels(LARGE);
     user.setSpec(
-        Defaults.apply(
-            Map.of(
-                "clusterRef",
-                Map.of("name", "other"),
-                "secretMetadata",
-                Map.of("annotations", LARGE)),
-            StoreUserSpec.class));
+        Defaults.apply(Map.of("clusterRef", Map.of("name", "other")), StoreUserSpec.class));
 
     Operator operator =
         ClusterReconcilerTest.start(client, new OperatorMetrics(InstantSource.system()));
@@ -75,9 +81,11 @@ final class LargeObjectsTest {
           BOUND,
           () -> json(client.resource(user).get()).contains("ClusterNotFound"));
 
-      assertThat(cached(operator)).hasSizeGreaterThan(3).allMatch(length -> length < 1000);
-      assertThat(client.resource(user).get().getSpec()).isEqualTo(user.getSpec());
-      assertThat(client.resource(cluster).get().getMetadata().getAnnotations()).isEqualTo(LARGE);
+      assertThat(cachedUsersAndNodes(operator)).hasSize(3).allMatch(length -> length < 5_000);
+      for (HasMetadata each : List.<HasMetadata>of(cluster, member, user)) {
+        assertThat(client.resource(each).get().getMetadata().getAnnotations())
+            .containsAllEntriesOf(LARGE);
+      }
     } finally {
       operator.stop();
     }
@@ -91,12 +99,37 @@ final class LargeObjectsTest {
         .allMatch(path -> path.contains("limit="));
   }
 
-  private List<Integer> cached(Operator operator) {
+  /// With one store for both, each informer's list would delete the other's objects.
+  @Test
+  void severalNamespaces_keepEachOthersObjects() {
+    server.expectCustomResource(
+        CustomResourceDefinitionContext.fromCustomResourceType(StoreUser.class));
+    for (String namespace : List.of("a", "b")) {
+      var user = new StoreUser();
+      user.getMetadata().setName("app");
+      user.setSpec(
+          Defaults.apply(Map.of("clusterRef", Map.of("name", "other")), StoreUserSpec.class));
+      client.resource(user).inNamespace(namespace).create();
+    }
+    Operator operator =
+        ClusterReconcilerTest.start(
+            client, new OperatorMetrics(InstantSource.system()), "--namespaces=a,b");
+    try {
+      assertThat(cachedUsersAndNodes(operator)).hasSize(4);
+    } finally {
+      operator.stop();
+    }
+  }
+
+  private List<Integer> cachedUsersAndNodes(Operator operator) {
     var lengths = new ArrayList<Integer>();
     for (Object each : operator.getRegisteredControllers()) {
       for (Object source : ((Controller<?>) each).getEventSourceManager().allEventSources()) {
         if (source instanceof ManagedInformerEventSource<?, ?, ?> informer) {
-          informer.list().forEach(object -> lengths.add(json(object).length()));
+          informer
+              .list()
+              .filter(object -> object instanceof StoreUser || object instanceof Node)
+              .forEach(object -> lengths.add(json(object).length()));
         }
       }
     }

@@ -3,6 +3,7 @@ package io.kvorum.operator;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.javaoperatorsdk.operator.Operator;
 import io.kvorum.operator.cluster.status.OperatorMetrics;
+import io.kvorum.operator.workarounds.Watches;
 import io.kvorum.testkit.Await;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -18,11 +19,11 @@ final class LivenessTest {
       Operator operator =
           ClusterReconcilerTest.start(client, new OperatorMetrics(InstantSource.system()));
       try {
-        Await.until("all watches run", BOUND, () -> Main.isAlive(operator));
+        Await.until("all watches run", BOUND, () -> Watches.areAlive(operator));
 
         server.destroy();
 
-        Await.until("the operator needs a restart", BOUND, () -> !Main.isAlive(operator));
+        Await.until("the operator needs a restart", BOUND, () -> !Watches.areAlive(operator));
       } finally {
         operator.stop();
       }

@@ -38,7 +38,7 @@ final class UserReconcilerTest {
   }
 
   @Test
-  void tenantWhoseCallsHang_holdsOneVirtualThread_andNoOtherTenant() throws Exception {
+  void tenantWhoseCallsHang_hasOnePassAtATime_andDelaysNoOtherTenant() throws Exception {
     var hanging = new LinkedBlockingQueue<Thread>();
     var released = new CompletableFuture<Boolean>();
     var served = new CompletableFuture<Boolean>();

@@ -74,7 +74,7 @@ final class LayersTest {
           "EventRecorder",
           "LeaderElection",
           // They write for the classes above.
-          "WriteGuard",
+          "CheckedHttpClient",
           "AdminClient",
           "Finalizers",
           "Jobs",
@@ -120,6 +120,22 @@ final class LayersTest {
         .check(ALL);
     assertThat(callers("\\w+", Pattern.compile("io\\.netty\\..*#unsafe")))
         .containsExactly("ForcedClose");
+  }
+
+  @Test
+  void internalsOfFabric8AndTheOperatorSdk_areNotUsed() {
+    noClasses()
+        .should()
+        .dependOnClassesThat()
+        .haveNameMatching(
+            "io\\.(fabric8|javaoperatorsdk)\\..*(\\.impl\\.|\\.internal\\.|Internal).*")
+        .check(ALL);
+    classes()
+        .that()
+        .areAssignableTo("io.javaoperatorsdk.operator.api.monitoring.Metrics")
+        .should()
+        .haveSimpleName("OperatorMetrics")
+        .check(ALL);
   }
 
   /// Every package is a slice of its own, root packages and subpackages included.
@@ -265,7 +281,7 @@ final class LayersTest {
             callers(
                 Pattern.compile(
                     ".*\\.(KubernetesClients#of|(AdminClient|KubernetesClient(Builder|Impl))#<init>)|io\\.fabric8\\..*#(newClient|withRequestConfig)")))
-        .containsExactlyInAnyOrder("Main", "KubernetesClients", "WriteGuard");
+        .containsExactlyInAnyOrder("Main", "KubernetesClients", "CheckedHttpClient");
   }
 
   /// The outermost classes of the operator and the archive that call or refer to such a method.

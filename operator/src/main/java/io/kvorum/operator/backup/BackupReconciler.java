@@ -30,10 +30,12 @@ import io.kvorum.operator.jobs.Witnesses;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.kubernetes.EventRecorder;
 import io.kvorum.operator.kubernetes.KubernetesClients;
+import io.kvorum.operator.kubernetes.Pages;
 import io.kvorum.operator.kubernetes.SavedStatus;
 import io.kvorum.operator.kubernetes.StoreStates;
-import io.kvorum.operator.kubernetes.Stubs;
+import io.kvorum.operator.kubernetes.TrimmingStore;
 import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.workarounds.Recreations;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -67,6 +69,7 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
   private final EventRecorder events;
   private final InstantSource clock;
   private final BackupObjects objects;
+  private final Recreations<StoreBackup> recreations = new Recreations<>();
   private final JobProgress progress;
 
   /// Held from reading the queue until the start is saved, so that two cannot start together. Each
@@ -87,17 +90,21 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
   public List<EventSource<?, StoreBackup>> prepareEventSources(
       EventSourceContext<StoreBackup> context) {
     return List.of(
+        recreations.eventSource(context),
         new InformerEventSource<>(
             InformerEventSourceConfiguration.from(Job.class, StoreBackup.class)
                 .withLabelSelector(Labels.JOB_OF)
                 .withNamespacesInheritedFromController()
-                .withInformerListLimit(Stubs.PAGE_SIZE)
+                .withInformerListLimit(Pages.SIZE)
+                .withItemStore(
+                    TrimmingStore.of(context.getControllerConfiguration().getEffectiveNamespaces()))
                 .build(),
             context));
   }
 
   @Override
   public UpdateControl<StoreBackup> reconcile(StoreBackup cached, Context<StoreBackup> context) {
+    recreations.passBegins(cached, context);
     UpdateControl<StoreBackup> control = UpdateControl.noUpdate();
     if (context.isPrimaryResourceDeleted()) {
       objects.stopDeleting(cached);
@@ -172,7 +179,7 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
       StoreBackup backup, Function<@Nullable String, BackupRules.Facts> facts, CtlJob command) {
     synchronized (queues.intern("backups in " + backup.getMetadata().getNamespace())) {
       Stream<StoreBackup> all =
-          Stubs.paged(
+          Pages.list(
               client.resources(StoreBackup.class).inNamespace(backup.getMetadata().getNamespace()));
       return perform(backup, facts.apply(BackupRules.ahead(backup, all).orElse(null)), command);
     }

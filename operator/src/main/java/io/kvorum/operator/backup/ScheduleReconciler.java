@@ -35,11 +35,13 @@ import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.kubernetes.EditedOrStatusLost;
 import io.kvorum.operator.kubernetes.EventRecorder;
 import io.kvorum.operator.kubernetes.KubernetesClients;
+import io.kvorum.operator.kubernetes.Pages;
 import io.kvorum.operator.kubernetes.SavedStatus;
 import io.kvorum.operator.kubernetes.StoreStates;
-import io.kvorum.operator.kubernetes.Stubs;
+import io.kvorum.operator.kubernetes.TrimmingStore;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.workarounds.Recreations;
 import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.time.Instant;
@@ -89,6 +91,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
   private final BackupMetrics metrics;
   private final InstantSource clock;
   private final BackupObjects objects;
+  private final Recreations<StoreBackupSchedule> recreations = new Recreations<>();
 
   public ScheduleReconciler(
       KubernetesClient client,
@@ -108,11 +111,14 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
   public List<EventSource<?, StoreBackupSchedule>> prepareEventSources(
       EventSourceContext<StoreBackupSchedule> context) {
     return List.of(
+        recreations.eventSource(context),
         new InformerEventSource<>(
             InformerEventSourceConfiguration.from(StoreBackup.class, StoreBackupSchedule.class)
                 .withLabelSelector(Labels.SCHEDULE)
                 .withNamespacesInheritedFromController()
-                .withInformerListLimit(Stubs.PAGE_SIZE)
+                .withInformerListLimit(Pages.SIZE)
+                .withItemStore(
+                    TrimmingStore.of(context.getControllerConfiguration().getEffectiveNamespaces()))
                 .build(),
             context));
   }
@@ -120,6 +126,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
   @Override
   public UpdateControl<StoreBackupSchedule> reconcile(
       StoreBackupSchedule cached, Context<StoreBackupSchedule> context) {
+    recreations.passBegins(cached, context);
     UpdateControl<StoreBackupSchedule> control = UpdateControl.noUpdate();
     if (context.isPrimaryResourceDeleted()) {
       forget(cached);
@@ -268,7 +275,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
   }
 
   private List<ObservedSchedule.Run> runs(StoreBackupSchedule schedule) {
-    return Stubs.paged(
+    return Pages.list(
             backups(schedule).withLabel(Labels.SCHEDULE, schedule.getMetadata().getName()))
         .filter(each -> each.hasOwnerReferenceFor(schedule) && !each.isMarkedForDeletion())
         .sorted(BackupObjects.OLDEST_FIRST)
@@ -291,7 +298,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
 
   private Stream<StoreBackupSchedule> alike(
       StoreBackupSchedule schedule, ScheduleSettings settings) {
-    return Stubs.paged(
+    return Pages.list(
             client
                 .resources(StoreBackupSchedule.class)
                 .inNamespace(schedule.getMetadata().getNamespace()))
@@ -366,9 +373,6 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
   void forget(StoreBackupSchedule gone) {
     metrics.forget(ResourceID.fromResource(gone));
     objects.stopDeleting(gone);
-    if (Stubs.isStub(gone)) {
-      return;
-    }
     var settings = new ScheduleSettings(gone);
     if (covered(gone, settings).isEmpty() || alike(gone, settings).findAny().isPresent()) {
       return;

@@ -21,13 +21,14 @@ import io.kvorum.operator.cluster.status.OperatorMetrics;
 import io.kvorum.operator.kubernetes.EditedOrStatusLost;
 import io.kvorum.operator.kubernetes.EventRecorder;
 import io.kvorum.operator.kubernetes.KubernetesClients;
-import io.kvorum.operator.kubernetes.Stubs;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.users.UserReconciler;
+import io.kvorum.operator.workarounds.Recreations;
 import java.net.HttpURLConnection;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -79,6 +80,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   private final Map<ResourceID, String> latestVersions = new ConcurrentHashMap<>();
 
   private final ReconcileLimit limit = new ReconcileLimit();
+  private final Recreations<StoreCluster> recreations = new Recreations<>();
 
   /// Apart from the watchdog, which may wait for the API server.
   private final ScheduledThreadPoolExecutor progressChecks =
@@ -98,7 +100,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
     this.shared =
         new ManagedCluster.Shared(
             client,
-            new Informers(client, config.watchesNodes()),
+            new Informers(config.watchesNodes()),
             new UserReconciler(client),
             config.podPolicy(),
             stores,
@@ -116,13 +118,15 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   @Override
   public List<EventSource<?, StoreCluster>> prepareEventSources(
       EventSourceContext<StoreCluster> context) {
-    return shared.informers().start(context);
+    var sources = new ArrayList<>(shared.informers().start(context));
+    sources.add(recreations.eventSource(context));
+    return sources;
   }
 
   @Override
   public UpdateControl<StoreCluster> reconcile(
       StoreCluster cluster, Context<StoreCluster> context) {
-
+    recreations.passBegins(cluster, context);
     ResourceID id = ResourceID.fromResource(cluster);
     ManagedCluster known = clusters.get(id);
     ReconcileLimit.Permit permit =
@@ -182,7 +186,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   }
 
   private UpdateControl<StoreCluster> pass(StoreCluster cached, Context<StoreCluster> context) {
-    StoreCluster cluster = whole(cached).orElse(null);
+    StoreCluster cluster = latest(cached).orElse(null);
     if (cluster == null || (context.isPrimaryResourceDeleted() && stored(cached).isPresent())) {
       // Its last spec is unknown, or the SDK has passed its successor. So nothing more is deleted.
       Optional.ofNullable(clusters.remove(ResourceID.fromResource(cached)))
@@ -213,13 +217,13 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   }
 
   /// A deletion follows the retention policy that the API server has now.
-  private Optional<StoreCluster> whole(StoreCluster cached) {
+  private Optional<StoreCluster> latest(StoreCluster cached) {
     ResourceID id = ResourceID.fromResource(cached);
-    String latest = latestVersions.remove(id);
-    if (cached.isMarkedForDeletion() || Stubs.isStub(cached)) {
+    String version = latestVersions.remove(id);
+    if (cached.isMarkedForDeletion()) {
       return stored(cached);
     }
-    if (latest == null || latest.equals(cached.getMetadata().getResourceVersion())) {
+    if (version == null || version.equals(cached.getMetadata().getResourceVersion())) {
       return Optional.of(cached);
     }
     Optional<StoreCluster> stored = stored(cached);
@@ -248,7 +252,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   public ErrorStatusUpdateControl<StoreCluster> updateErrorStatus(
       StoreCluster cluster, Context<StoreCluster> context, Exception cause) {
     if (context.getRetryInfo().map(RetryInfo::getAttemptCount).orElse(0) >= QUIET_FAILURES) {
-      whole(cluster).ifPresent(there -> reportStale(there, ErrorStatus.failure(cause)));
+      latest(cluster).ifPresent(there -> reportStale(there, ErrorStatus.failure(cause)));
     }
     return ErrorStatusUpdateControl.defaultErrorProcessing();
   }

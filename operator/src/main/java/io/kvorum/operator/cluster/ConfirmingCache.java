@@ -7,7 +7,7 @@ import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.crds.StoreMember;
-import io.kvorum.operator.kubernetes.Stubs;
+import io.kvorum.operator.kubernetes.Pages;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.ObjectCache;
@@ -52,17 +52,17 @@ final class ConfirmingCache implements ObjectCache {
   private <T extends HasMetadata> Stream<T> candidates(Class<T> type, Naming cluster) {
     var all = client.resources(type).inNamespace(cluster.namespace());
     if (!CustomResource.class.isAssignableFrom(type)) {
-      return Stubs.paged(all.withLabel(Labels.CLUSTER, cluster.cluster()));
+      return Pages.list(all.withLabel(Labels.CLUSTER, cluster.cluster()));
     }
     try {
-      return Stubs.paged(
+      return Pages.list(
           type == StoreMember.class
               ? all.withField("spec.clusterRef.name", cluster.cluster())
               : all);
     } catch (KubernetesClientException e) {
       // Kubernetes before 1.31 cannot select by this field.
       if (e.getCode() == HttpURLConnection.HTTP_BAD_REQUEST) {
-        return Stubs.paged(all);
+        return Pages.list(all);
       }
       throw e;
     }

@@ -8,27 +8,26 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.client.CustomResource;
-import io.fabric8.kubernetes.client.KubernetesClient;
 import io.javaoperatorsdk.operator.api.config.informer.InformerEventSourceConfiguration;
 import io.javaoperatorsdk.operator.api.reconciler.EventSourceContext;
 import io.javaoperatorsdk.operator.processing.event.Event;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.javaoperatorsdk.operator.processing.event.source.AbstractEventSource;
-import io.javaoperatorsdk.operator.processing.event.source.Cache;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
-import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEventSource;
 import io.kvorum.crds.Api;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreState;
 import io.kvorum.crds.StoreUser;
+import io.kvorum.operator.kubernetes.Pages;
 import io.kvorum.operator.kubernetes.RecentWrites;
-import io.kvorum.operator.kubernetes.Stubs;
+import io.kvorum.operator.kubernetes.TrimmingStore;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.ObjectCache;
 import io.kvorum.operator.users.UserReconciler;
+import io.kvorum.operator.workarounds.WatchedSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -56,14 +55,12 @@ public final class Informers implements ObjectCache, RecentWrites {
           ConfigMap.class,
           PodDisruptionBudget.class);
 
-  private final Map<Class<?>, Source<?>> sources = new LinkedHashMap<>();
+  private final Map<Class<?>, WatchedSource<?, StoreCluster>> sources = new LinkedHashMap<>();
 
   private final WakeUps wakeUps = new WakeUps();
-  private final KubernetesClient client;
   private final boolean watchesNodes;
 
-  Informers(KubernetesClient client, boolean watchesNodes) {
-    this.client = client;
+  Informers(boolean watchesNodes) {
     this.watchesNodes = watchesNodes;
   }
 
@@ -92,20 +89,6 @@ public final class Informers implements ObjectCache, RecentWrites {
     wakeUps.send(cluster);
   }
 
-  private static final class Source<T extends HasMetadata>
-      extends InformerEventSource<T, StoreCluster> {
-    Source(InformerEventSourceConfiguration<T> config, EventSourceContext<StoreCluster> context) {
-      super(config, context);
-    }
-
-    /// An object as the watch has it. The SDK prefers the operator's last write until the watch has
-    /// passed it, even if the object is gone by then.
-    Optional<T> watched(T object) {
-      Cache<T> watch = manager();
-      return watch.get(ResourceID.fromResource(object));
-    }
-  }
-
   private static final class WakeUps extends AbstractEventSource<Void, StoreCluster> {
     WakeUps() {
       super(Void.class, "wake-ups");
@@ -123,13 +106,13 @@ public final class Informers implements ObjectCache, RecentWrites {
     }
   }
 
-  private static <T extends HasMetadata> Source<T> ofCluster(
+  private static <T extends HasMetadata> WatchedSource<T, StoreCluster> ofCluster(
       Class<T> type, EventSourceContext<StoreCluster> context) {
-    return new Source<>(
+    return new WatchedSource<>(
         InformerEventSourceConfiguration.from(type, StoreCluster.class)
             .withLabelSelector(Labels.CLUSTER)
             .withNamespacesInheritedFromController()
-            .withInformerListLimit(Stubs.PAGE_SIZE)
+            .withInformerListLimit(Pages.SIZE)
             .withSecondaryToPrimaryMapper(Informers::clusterOf)
             .build(),
         context);
@@ -148,12 +131,12 @@ public final class Informers implements ObjectCache, RecentWrites {
         : Set.of(new ResourceID(cluster, object.getMetadata().getNamespace()));
   }
 
-  private static <T extends HasMetadata> Source<T> unlabelled(
+  private static <T extends HasMetadata> WatchedSource<T, StoreCluster> unlabelled(
       Class<T> type, EventSourceContext<StoreCluster> context) {
-    return new Source<>(
+    return new WatchedSource<>(
         InformerEventSourceConfiguration.from(type, StoreCluster.class)
             .withNamespacesInheritedFromController()
-            .withInformerListLimit(Stubs.PAGE_SIZE)
+            .withInformerListLimit(Pages.SIZE)
             .withSecondaryToPrimaryMapper(Informers::clusterOf)
             .build(),
         context);
@@ -161,14 +144,17 @@ public final class Informers implements ObjectCache, RecentWrites {
 
   /// Only a deleted StoreUser triggers a reconciliation, and at most one in each second. Otherwise
   /// a tenant could use up the cluster's rate limit. The periodic pass finds the others.
-  private static Source<StoreUser> deletedUsers(EventSourceContext<StoreCluster> context) {
+  private static WatchedSource<StoreUser, StoreCluster> deletedUsers(
+      EventSourceContext<StoreCluster> context) {
     var lastSecond = new AtomicLong();
-    return new Source<>(
+    return new WatchedSource<>(
         InformerEventSourceConfiguration.from(StoreUser.class, StoreCluster.class)
             .withNamespacesInheritedFromController()
-            .withInformerListLimit(Stubs.PAGE_SIZE)
+            .withInformerListLimit(Pages.SIZE)
             .withSecondaryToPrimaryMapper(
                 (StoreUser user) -> Set.of(UserReconciler.clusterOf(user)))
+            .withItemStore(
+                TrimmingStore.of(context.getControllerConfiguration().getEffectiveNamespaces()))
             .withOnAddFilter(_ -> false)
             .withOnUpdateFilter((_, _) -> false)
             .withOnDeleteFilter((_, _) -> {
@@ -180,16 +166,17 @@ public final class Informers implements ObjectCache, RecentWrites {
   }
 
   /// Node changes trigger no reconciliation, because heartbeats would do so constantly.
-  private static Source<Node> nodes(EventSourceContext<StoreCluster> context) {
-    return new Source<>(
+  private static WatchedSource<Node, StoreCluster> nodes(EventSourceContext<StoreCluster> context) {
+    return new WatchedSource<>(
         InformerEventSourceConfiguration.from(Node.class, StoreCluster.class)
             .withWatchAllNamespaces()
+            .withItemStore(TrimmingStore.of(Set.of()))
             .withSecondaryToPrimaryMapper(_ -> Set.of())
             .build(),
         context);
   }
 
-  /// The StoreUsers of a cluster, in all namespaces. Some may be [Stubs].
+  /// The StoreUsers of a cluster, in all namespaces. They may be [trimmed][TrimmingStore].
   List<StoreUser> users(ResourceID cluster) {
     return source(StoreUser.class)
         .list(user -> UserReconciler.clusterOf(user).equals(cluster))
@@ -210,8 +197,6 @@ public final class Informers implements ObjectCache, RecentWrites {
     return source(type).getSecondaryResources(primary).stream()
         .flatMap(object -> source(type).watched(object).stream())
         .filter(object -> isOf(cluster, object))
-        .flatMap(object -> Stubs.whole(client, object).stream())
-        .filter(object -> isOf(cluster, object))
         .toList();
   }
 
@@ -223,14 +208,12 @@ public final class Informers implements ObjectCache, RecentWrites {
 
   @Override
   public <T extends HasMetadata> Optional<T> get(Class<T> type, String namespace, String name) {
-    return source(type)
-        .get(new ResourceID(name, namespace))
-        .flatMap(object -> Stubs.whole(client, object));
+    return source(type).get(new ResourceID(name, namespace));
   }
 
   @SuppressWarnings("unchecked") // `start` puts each source under its own type.
-  private <T extends HasMetadata> Source<T> source(Class<T> type) {
-    var source = (Source<T>) sources.get(type);
+  private <T extends HasMetadata> WatchedSource<T, StoreCluster> source(Class<T> type) {
+    var source = (WatchedSource<T, StoreCluster>) sources.get(type);
     if (source == null) {
       throw new IllegalStateException("no cache of " + type.getSimpleName());
     }

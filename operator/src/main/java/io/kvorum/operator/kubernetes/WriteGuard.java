@@ -1,22 +1,14 @@
 package io.kvorum.operator.kubernetes;
 
-import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.google.common.reflect.Reflection;
-import io.fabric8.kubernetes.api.model.HasMetadata;
-import io.fabric8.kubernetes.api.model.KubernetesResourceList;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.dsl.MixedOperation;
-import io.fabric8.kubernetes.client.dsl.Resource;
-import io.fabric8.kubernetes.client.dsl.internal.HasMetadataOperation;
-import io.fabric8.kubernetes.client.http.HttpClient;
 import io.fabric8.kubernetes.client.http.HttpRequest;
 import io.fabric8.kubernetes.client.http.HttpResponse;
-import io.fabric8.kubernetes.client.impl.BaseClient;
-import io.fabric8.kubernetes.client.impl.KubernetesClientImpl;
+import io.kvorum.operator.workarounds.CheckedHttpClient;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Lets the operator write only while its caches are synced and it holds the Lease.
@@ -45,42 +37,12 @@ public final class WriteGuard {
     this.lease = lease;
     this.nanos = nanos;
     this.leaseEndNanos = nanos.getAsLong();
-    // An interceptor cannot reject a request: if it throws during a retry, the call never ends.
-    HttpClient http = unguarded.getHttpClient();
-    this.client =
-        new KubernetesClientImpl(
-            Reflection.newProxy(
-                HttpClient.class,
-                (_, method, arguments) ->
-                    method.getName().equals("sendAsync")
-                        ? send(http, (HttpRequest) arguments[0], (Class<?>) arguments[1])
-                        : method.invoke(http, arguments)),
-            unguarded.getConfiguration(),
-            BaseClient.DEFAULT_EXECUTOR_SUPPLIER,
-            unguarded.getKubernetesSerialization());
+    this.client = CheckedHttpClient.wrap(unguarded, this::send);
   }
 
   /// The client whose writes are guarded.
   public KubernetesClient client() {
     return client;
-  }
-
-  /// A client for the SDK, whose informers get large objects as [Stubs], and share a [CacheBudget].
-  public KubernetesClient newInformerClient() {
-    var budget = new CacheBudget(client.getKubernetesSerialization());
-    return new KubernetesClientImpl(
-        client.getHttpClient(),
-        client.getConfiguration(),
-        BaseClient.DEFAULT_EXECUTOR_SUPPLIER,
-        KubernetesClients.serialization(new SimpleModule().setDeserializerModifier(new Stubs()))) {
-      @Override
-      public <T extends HasMetadata>
-          MixedOperation<T, KubernetesResourceList<T>, Resource<T>> resources(Class<T> type) {
-        var plain =
-            (HasMetadataOperation<T, KubernetesResourceList<T>, Resource<T>>) super.resources(type);
-        return budget.new Resources<>(plain.getOperationContext(), type, plain.getListType());
-      }
-    };
   }
 
   public void openWhile(BooleanSupplier cachesAreSynced) {
@@ -103,17 +65,18 @@ public final class WriteGuard {
   }
 
   private <V> CompletableFuture<HttpResponse<V>> send(
-      HttpClient http, HttpRequest request, Class<V> type) {
+      HttpRequest request, Supplier<CompletableFuture<HttpResponse<V>>> sender) {
     String path = request.uri().getPath();
     if (request.method().equals("GET") || path.contains("/apis/authorization.k8s.io/")) {
-      return http.sendAsync(request, type);
+      return sender.get();
     }
     if (lease == null || !path.contains("/apis/coordination.k8s.io/")) {
       check();
-      return http.sendAsync(request, type);
+      return sender.get();
     }
     long endNanos = nanos.getAsLong() + lease.toNanos();
-    return http.sendAsync(request, type)
+    return sender
+        .get()
         .thenApply(response -> {
           if (response.isSuccessful()) {
             leaseEndNanos = endNanos;

@@ -16,8 +16,8 @@ import io.kvorum.operator.jobs.JobProgress;
 import io.kvorum.operator.jobs.JobState;
 import io.kvorum.operator.jobs.Jobs;
 import io.kvorum.operator.kubernetes.ApiRejection;
+import io.kvorum.operator.kubernetes.Pages;
 import io.kvorum.operator.kubernetes.SavedStatus;
-import io.kvorum.operator.kubernetes.Stubs;
 import io.kvorum.operator.members.PodMapper;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.Naming;
@@ -295,7 +295,7 @@ public final class RecoveryObserver {
 
   /// A schedule keeps its newest StoreBackups, so these cover the scheduled backups too.
   private long highestInBackups(StoreCluster cluster, String clusterId) {
-    return Stubs.paged(
+    return Pages.list(
             client.resources(StoreBackup.class).inNamespace(cluster.getMetadata().getNamespace()))
         .map(SavedStatus::of)
         .filter(status -> clusterId.equals(status.clusterID()))

@@ -19,9 +19,9 @@ import io.kvorum.crds.StoreOperationSpec;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.operator.jobs.CtlJob;
 import io.kvorum.operator.jobs.Witnesses;
+import io.kvorum.operator.kubernetes.Pages;
 import io.kvorum.operator.kubernetes.SavedStatus;
 import io.kvorum.operator.kubernetes.StoreStates;
-import io.kvorum.operator.kubernetes.Stubs;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.RecoveryRecord;
@@ -338,7 +338,7 @@ public final class VolumeJobs {
 
   /// The cluster's schedules, by name.
   public static List<StoreBackupSchedule> schedules(KubernetesClient client, Naming naming) {
-    return Stubs.paged(client.resources(StoreBackupSchedule.class).inNamespace(naming.namespace()))
+    return Pages.list(client.resources(StoreBackupSchedule.class).inNamespace(naming.namespace()))
         .filter(each -> new ObjectRef(naming.cluster()).equals(each.getSpec().clusterRef()))
         .sorted(Comparator.comparing(each -> each.getMetadata().getName()))
         .toList();

@@ -1,5 +1,8 @@
 package io.kvorum.operator.users;
 
+import com.google.common.cache.CacheBuilder;
+import com.google.common.cache.CacheLoader;
+import com.google.common.cache.LoadingCache;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
@@ -19,7 +22,6 @@ import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.proto.tenancy.TenantLimits;
 import io.kvorum.operator.certificates.CertificateObserver;
 import io.kvorum.operator.kubernetes.KubernetesClients;
-import io.kvorum.operator.kubernetes.Stubs;
 import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.store.StoreException;
 import java.net.HttpURLConnection;
@@ -32,14 +34,15 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// The loop of one StoreUser: it observes, and performs the steps of [UserRules].
 ///
-/// It needs an executor of its own, which runs one pass at a time in each namespace. Namespaces
-/// take turns, so a tenant with many or slow users delays only itself.
+/// Each namespace has one pass at a time. Namespaces take turns, so a tenant with many or slow
+/// users delays only itself.
 ///
 /// A StoreUser has no finalizer. [AuthRules] revokes the user of a deleted one.
 @ControllerConfiguration(name = "storeuser", fieldManager = KubernetesClients.FIELD_MANAGER)
@@ -74,6 +77,8 @@ public final class UserReconciler implements Reconciler<StoreUser> {
   private final KubernetesClient client;
   private final InstantSource clock = InstantSource.system();
   private final Map<ResourceID, ClusterAccounts> clusters = new ConcurrentHashMap<>();
+  private final LoadingCache<String, Lock> turns =
+      CacheBuilder.newBuilder().weakValues().build(CacheLoader.from(() -> new ReentrantLock(true)));
   private final Semaphore passes = new Semaphore(MAX_CONCURRENT_PASSES, true);
   private final SimpleInboundEventSource<StoreUser> wakeUps = new SimpleInboundEventSource<>();
   private volatile @Nullable IndexerResourceCache<StoreUser> cache;
@@ -127,16 +132,13 @@ public final class UserReconciler implements Reconciler<StoreUser> {
 
   @Override
   public UpdateControl<StoreUser> reconcile(StoreUser queued, Context<StoreUser> context) {
+    Lock turn = turns.getUnchecked(queued.getMetadata().getNamespace());
+    turn.lock();
     passes.acquireUninterruptibly();
     Duration delay = RETRY_DELAY;
     try {
       // The object may have changed while it waited for its turn.
-      StoreUser user =
-          context
-              .getPrimaryCache()
-              .get(ResourceID.fromResource(queued))
-              .flatMap(cached -> Stubs.whole(client, cached))
-              .orElse(null);
+      StoreUser user = context.getPrimaryCache().get(ResourceID.fromResource(queued)).orElse(null);
       if (user == null
           || user.isMarkedForDeletion()
           || pass(user, context.getPrimaryCache().byIndex(BY_NAME, indexKey(user)))) {
@@ -149,6 +151,7 @@ public final class UserReconciler implements Reconciler<StoreUser> {
       }
     } finally {
       passes.release();
+      turn.unlock();
     }
     return UpdateControl.<StoreUser>noUpdate().rescheduleAfter(delay);
   }

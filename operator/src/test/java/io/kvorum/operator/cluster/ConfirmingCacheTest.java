@@ -32,7 +32,7 @@ final class ConfirmingCacheTest {
     server.init();
     try (KubernetesClient client = server.createClient()) {
       var naming = new Naming("demo", "default");
-      var cache = new ConfirmingCache(client, new Informers(client, false), naming);
+      var cache = new ConfirmingCache(client, new Informers(false), naming);
       List<StoreMember> listed = cache.bypassed(() -> cache.list(StoreMember.class, naming));
       assertThat(listed).hasSize(1);
     } finally {
@@ -59,7 +59,7 @@ final class ConfirmingCacheTest {
     server.init();
     try (KubernetesClient client = server.createClient()) {
       var naming = new Naming("demo", "test");
-      var cache = new ConfirmingCache(client, new Informers(client, false), naming);
+      var cache = new ConfirmingCache(client, new Informers(false), naming);
 
       List<StoreOperation> listed = cache.bypassed(() -> cache.list(StoreOperation.class, naming));
 

@@ -70,7 +70,7 @@ final class InformersTest {
   }
 
   private void run(Consumer<Informers> test) {
-    var informers = new Informers(client, false);
+    var informers = new Informers(false);
     var operator = new Operator(overrider -> overrider.withKubernetesClient(client));
     operator.register(new Idle(informers));
     operator.start();

@@ -60,7 +60,7 @@ final class OwnershipTest {
     var shared =
         new ManagedCluster.Shared(
             client,
-            new Informers(client, false),
+            new Informers(false),
             new UserReconciler(client),
             PodPolicy.DEFAULT,
             () -> new AdminClient(new SeenRevisions(), () -> {}),

@@ -4,21 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.HasMetadata;
-import io.fabric8.kubernetes.api.model.Pod;
-import io.fabric8.kubernetes.api.model.PodList;
 import io.fabric8.kubernetes.api.model.WatchEvent;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreUser;
-import io.kvorum.operator.Demo;
 import io.kvorum.operator.cluster.OperationMapper;
-import io.kvorum.operator.objects.Labels;
-import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 final class KubernetesClientsTest {
@@ -75,44 +68,12 @@ final class KubernetesClientsTest {
         """
             .formatted(HasMetadata.getApiVersion(type), HasMetadata.getKind(type), spec, fields);
     try (KubernetesClient client = KubernetesClients.of(Config.empty())) {
-      for (var json : List.of(client.getKubernetesSerialization(), ofInformers(client))) {
-        WatchEvent event = json.unmarshal("{\"object\":" + object + "}", WatchEvent.class);
-        assertThat(json.convertValue(event.getObject(), type).getMetadata().getName())
-            .isEqualTo("last");
-        assertThat(json.clone(json.unmarshal(object, type)).getMetadata().getName())
-            .isEqualTo("last");
-      }
-    }
-  }
-
-  private static KubernetesSerialization ofInformers(KubernetesClient client) {
-    return new WriteGuard(client, null, System::nanoTime)
-        .newInformerClient()
-        .getKubernetesSerialization();
-  }
-
-  @Test
-  void informers_getAnOrdinaryPodAsItIs_andALargeOneAsAStub() {
-    Pod ordinary = Demo.pod(Demo.settings(Demo.CLIENT_TLS));
-    Pod large =
-        ordinary
-            .edit()
-            .editMetadata()
-            .withFinalizers(Collections.nCopies(2000, "a/b"))
-            .endMetadata()
-            .build();
-    try (KubernetesClient client = KubernetesClients.of(Config.empty())) {
-      var plain = client.getKubernetesSerialization();
-      var json = ofInformers(client);
-      List<Pod> listed =
-          json.unmarshal(plain.asJson(Map.of("items", List.of(large, ordinary))), PodList.class)
-              .getItems();
-      WatchEvent event = json.unmarshal(plain.asJson(Map.of("object", ordinary)), WatchEvent.class);
-
-      assertThat(listed.getLast()).isEqualTo(plain.clone(ordinary)).isEqualTo(event.getObject());
-      assertThat(json.clone(listed.getFirst())).matches(Stubs::isStub);
-      assertThat(listed.getFirst().getMetadata().getLabels())
-          .isEqualTo(Map.of(Labels.CLUSTER, "demo"));
+      var json = client.getKubernetesSerialization();
+      WatchEvent event = json.unmarshal("{\"object\":" + object + "}", WatchEvent.class);
+      assertThat(json.convertValue(event.getObject(), type).getMetadata().getName())
+          .isEqualTo("last");
+      assertThat(json.clone(json.unmarshal(object, type)).getMetadata().getName())
+          .isEqualTo("last");
     }
   }
 

@@ -8,6 +8,8 @@ import io.fabric8.kubernetes.api.model.coordination.v1.LeaseBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.fabric8.kubernetes.client.http.HttpClient;
+import io.fabric8.kubernetes.client.http.HttpRequest;
 import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
 import io.kvorum.crds.Reason;
 import io.kvorum.operator.Demo;
@@ -30,7 +32,7 @@ final class WriteGuardTest {
     var guard = new WriteGuard(client, Duration.ofNanos(15), nanos::get);
     var lease =
         guard
-            .newInformerClient()
+            .client()
             .resource(new LeaseBuilder().withNewMetadata().withName("lease").endMetadata().build());
     Pod pod = client.resource(Demo.pod(Demo.settings(""))).create();
     guard.openWhile(() -> true);
@@ -52,6 +54,12 @@ final class WriteGuardTest {
   private static void requireClosed(WriteGuard guard, Pod pod) {
     var resource = guard.client().pods().inNamespace("default").resource(pod);
     assertThat(resource.get()).isNotNull();
+    HttpClient http = guard.client().getHttpClient();
+    HttpRequest post =
+        http.newHttpRequestBuilder()
+            .uri(guard.client().getMasterUrl() + "api/v1/namespaces/default/pods")
+            .post("application/json", guard.client().getKubernetesSerialization().asJson(pod))
+            .build();
     try (var stores = new AdminClient(new SeenRevisions(), guard::check)) {
       for (Runnable write :
           List.<Runnable>of(
@@ -63,6 +71,9 @@ final class WriteGuardTest {
               () -> resource.patch(KubernetesClients.patch(PatchType.SERVER_SIDE_APPLY)),
               () ->
                   new EventRecorder(guard.client(), "test").record(pod, true, Reason.DATA_LOST, ""),
+              () -> http.sendAsync(post, String.class).join(),
+              () -> http.consumeBytes(post, (_, body) -> body.consume()).join(),
+              () -> http.newBuilder().tag("derived").build().sendAsync(post, String.class).join(),
               () -> stores.remove(new MemberEndpoint("127.0.0.1", 1, "", null), "1"))) {
         assertThatThrownBy(write::run).isInstanceOf(WriteGuard.ClosedException.class);
       }

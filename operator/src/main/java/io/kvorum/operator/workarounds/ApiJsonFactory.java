@@ -1,4 +1,4 @@
-package io.kvorum.operator.kubernetes;
+package io.kvorum.operator.workarounds;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonFactoryBuilder;
@@ -11,14 +11,14 @@ import java.io.InputStream;
 
 /// Reads longer keys and deeper values than Jackson allows. No schema limits them in
 /// `managedFields` or in a Pod template, and one unreadable object would stop a whole informer.
-final class ApiJsonFactory extends JsonFactory {
+public final class ApiJsonFactory extends JsonFactory {
   private static final long serialVersionUID = 1L;
 
   /// Deeper objects and arrays are read as empty, or they could overflow the stack. No valid field
   /// is that deep.
   private static final int MAX_DEPTH = 100;
 
-  ApiJsonFactory() {
+  public ApiJsonFactory() {
     super(
         new JsonFactoryBuilder()
             .streamReadConstraints(

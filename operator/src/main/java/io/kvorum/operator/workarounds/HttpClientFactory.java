@@ -1,4 +1,4 @@
-package io.kvorum.operator.kubernetes;
+package io.kvorum.operator.workarounds;
 
 import io.fabric8.kubernetes.client.okhttp.OkHttpClientFactory;
 import java.io.IOException;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Keeps OkHttp from repeating a write whose answer was lost. An object with a generated name would
 /// be created twice. It also keeps enough connections open.
-final class HttpClientFactory extends OkHttpClientFactory {
+public final class HttpClientFactory extends OkHttpClientFactory {
 
   /// Each call in flight has a connection. With OkHttp's five, busy passes would close them all the
   /// time, and spend a fifth of their CPU time on TLS handshakes.
