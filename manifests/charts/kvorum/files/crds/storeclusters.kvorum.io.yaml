@@ -1842,6 +1842,11 @@ spec:
                   sourceAuthEnabled:
                     description: Whether the source has authentication enabled.
                     type: boolean
+                  sourceDatabaseBytes:
+                    description: Size of the largest database among the voters of
+                      etcd 3.4 or 3.5, once each has answered.
+                    format: int64
+                    type: integer
                   sourceTenants:
                     description: Tenants of the source, as NAMESPACE:PREFIX.
                     items:

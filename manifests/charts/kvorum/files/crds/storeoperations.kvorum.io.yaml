@@ -69,16 +69,8 @@ spec:
                     items:
                       enum:
                       - SplitBrain
-                      - UnverifiedSource
-                      - ControlledObject
-                      - MemberRemoval
-                      - DirectClients
-                      - UnstableEndpoints
-                      - LivenessProbe
-                      - ClientEncryption
-                      - SmallerLimits
-                      - Authentication
-                      - UnsupportedPodSpec
+                      - UncheckedSource
+                      - ClientImpact
                       - WeakFence
                       - SingleNode
                       type: string

@@ -3,16 +3,8 @@ package io.kvorum.crds;
 /// What the preflight check rejects, unless `cutOver.accept` has it.
 public enum CutOverRisk implements ApiName {
   SPLIT_BRAIN,
-  UNVERIFIED_SOURCE,
-  CONTROLLED_OBJECT,
-  MEMBER_REMOVAL,
-  DIRECT_CLIENTS,
-  UNSTABLE_ENDPOINTS,
-  LIVENESS_PROBE,
-  CLIENT_ENCRYPTION,
-  SMALLER_LIMITS,
-  AUTHENTICATION,
-  UNSUPPORTED_POD_SPEC,
+  UNCHECKED_SOURCE,
+  CLIENT_IMPACT,
   WEAK_FENCE,
   SINGLE_NODE;
 

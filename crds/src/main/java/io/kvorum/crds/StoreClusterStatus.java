@@ -111,5 +111,8 @@ public record StoreClusterStatus(
           @JsonPropertyDescription(
               "Number of the source's alarms, without the fence of this standby.")
           int sourceAlarms,
-      @JsonPropertyDescription("Number of voting members of the source.") int sourceVoters) {}
+      @JsonPropertyDescription("Number of voting members of the source.") int sourceVoters,
+      @JsonPropertyDescription(
+              "Size of the largest database among the voters of etcd 3.4 or 3.5, once each has answered.")
+          @Nullable Long sourceDatabaseBytes) {}
 }

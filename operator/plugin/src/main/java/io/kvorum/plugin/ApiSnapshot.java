@@ -218,6 +218,8 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
                             SourceStatus.newBuilder()
                                 .setVersion(status.sourceVersion())
                                 .setVoters(status.sourceVoters())
+                                .setDatabaseBytes(
+                                    Objects.requireNonNullElse(status.sourceDatabaseBytes(), 0L))
                                 .addAllAlarms(Collections.nCopies(status.sourceAlarms(), 0L))))
                 .build());
   }

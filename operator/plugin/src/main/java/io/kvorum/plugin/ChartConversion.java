@@ -77,9 +77,6 @@ final class ChartConversion {
   String manifests(String namespace) throws IOException {
     int replicas = take("/replicaCount").asInt(1);
     spec.put("replicas", replicas);
-    if (replicas < 3) {
-      notes.add("replicas: the cut-over needs three members, or SingleNode in cutOver.accept");
-    }
     FIELDS.forEach(field -> set(field.getValue(), take(field.getKey())));
     if (spec.has("resources")) {
       notes.add("resources: a member needs at least 256Mi of memory");
@@ -183,7 +180,7 @@ final class ChartConversion {
   }
 
   private void listVariables() {
-    notes.addAll(settings.notes());
+    settings.unread().forEach(part -> notes.add("Not read, so settings may be missing: " + part));
     variables.removeIf(variable -> variable.matches(IRRELEVANT));
     for (String variable : variables) {
       String why =

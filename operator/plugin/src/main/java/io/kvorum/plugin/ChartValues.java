@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /// An installation of etcd in the terms of Bitnami's chart. The factories consume their input.
@@ -20,9 +19,6 @@ record ChartValues(ObjectNode values, SourceSettings settings, List<String> vari
   static final String COMPACTION_MODE = "ETCD_AUTO_COMPACTION_MODE";
   static final String COMPACTION_RETENTION = "ETCD_AUTO_COMPACTION_RETENTION";
 
-  /// Names the chart's configuration file, and its volume. No real ConfigMap has such a name.
-  private static final String FILE = "FILE";
-
   private ChartValues(ObjectNode values, SourceSettings settings) {
     this(values, settings, new ArrayList<>(settings.names()));
   }
@@ -30,7 +26,7 @@ record ChartValues(ObjectNode values, SourceSettings settings, List<String> vari
   /// Moves the values that configure etcd itself into a Pod, as the chart does.
   static ChartValues ofRelease(ObjectNode values, Lookup lookup) {
     ObjectNode pod = values.objectNode();
-    ObjectNode etcd = pod.putArray("containers").addObject();
+    ObjectNode etcd = pod.putObject("spec").putArray("containers").addObject();
     ArrayNode env = etcd.putArray("env");
     Map.of("autoCompactionMode", COMPACTION_MODE, "autoCompactionRetention", COMPACTION_RETENTION)
         .forEach((field, name) ->
@@ -43,37 +39,11 @@ record ChartValues(ObjectNode values, SourceSettings settings, List<String> vari
         .ifPresent(name -> from.addObject().putObject("configMapRef").put("name", name));
     takeText(values, "extraEnvVarsSecret")
         .ifPresent(name -> from.addObject().putObject("secretRef").put("name", name));
-    ArrayNode volumes = pod.putArray("volumes");
-    ArrayNode mounts = etcd.putArray("volumeMounts");
-    values.path("extraVolumes").forEach(volumes::add);
-    values.path("extraVolumeMounts").forEach(mounts::add);
-
-    Optional<String> existing = takeText(values, "existingConfigmap");
-    Optional<String> file =
-        existing.isEmpty()
-            ? takeText(values, "configuration")
-            : existing
-                .flatMap(lookup::configMap)
-                .filter(data -> data.size() == 1)
-                .map(data -> data.values().iterator().next());
-    if (existing.isPresent() || file.isPresent()) {
-      env.addObject().put("name", "ETCD_CONFIG_FILE").put("value", "/" + FILE);
-      mounts.addObject().put("name", FILE).put("mountPath", "/" + FILE).put("subPath", FILE);
-      volumes.addObject().put("name", FILE).putObject("configMap").put("name", FILE);
+    for (String field : List.of("existingConfigmap", "configuration")) {
+      takeText(values, field)
+          .ifPresent(_ -> env.addObject().put("name", "ETCD_CONFIG_FILE").put("value", field));
     }
-    return new ChartValues(values, new SourceSettings(pod, new WithFile(lookup, file)));
-  }
-
-  private record WithFile(Lookup others, Optional<String> file) implements Lookup {
-    @Override
-    public Optional<Map<String, String>> configMap(String name) {
-      return name.equals(FILE) ? file.map(text -> Map.of(FILE, text)) : others.configMap(name);
-    }
-
-    @Override
-    public Optional<Set<String>> secretKeys(String name) {
-      return others.secretKeys(name);
-    }
+    return new ChartValues(values, new SourceSettings(pod, lookup));
   }
 
   private static Optional<String> takeText(ObjectNode values, String field) {
@@ -92,7 +62,8 @@ record ChartValues(ObjectNode values, SourceSettings settings, List<String> vari
     ObjectNode pod = set.withObject("/spec/template/spec");
     ObjectNode etcd = (ObjectNode) SourceSettings.container(pod);
     ObjectNode values = set.objectNode();
-    var result = new ChartValues(values, new SourceSettings(pod.deepCopy(), lookup));
+    var result =
+        new ChartValues(values, new SourceSettings(set.at("/spec/template").deepCopy(), lookup));
     values.set("fullnameOverride", set.at("/metadata/name"));
     values.set("headlessServiceName", set.at("/spec/serviceName"));
     values.set("replicaCount", set.at("/spec/replicas"));

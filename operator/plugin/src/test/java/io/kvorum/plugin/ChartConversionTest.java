@@ -39,28 +39,28 @@ final class ChartConversionTest {
           var source = new GeneratedSource();
           var present = new ArrayList<>(List.of("kind: StoreCluster"));
           var absent = new ArrayList<>(List.of("\0"));
-          boolean hasFile = random.nextInt(4) == 0;
-          if (hasFile) {
-            source.addToFile("name", "etcd");
-          }
           var chosen = new TreeMap<>(LINES);
           chosen.keySet().removeIf(_ -> random.nextBoolean());
           chosen.forEach((flag, line) -> {
             String value = Integer.toString(random.nextInt(100_000_000, 1_000_000_000));
             Way way = List.of(Way.values()).get(random.nextInt(Way.values().length));
-            boolean isInFile = hasFile && random.nextBoolean();
-            if (isInFile) {
-              source.addToFile(flag, value);
-            } else {
-              source.add(flag, value, way);
-            }
-            boolean isCarried = !line.isEmpty() && (hasFile ? isInFile : way.isReadable());
+            source.add(flag, value, way);
+            boolean isCarried = !line.isEmpty() && way.isReadable();
             present.add(isCarried ? line.replace("VALUE", value) : GeneratedSource.variable(flag));
             absent.add(isCarried ? GeneratedSource.variable(flag) : value);
           });
           assertThat(source.convertStatefulSet()).contains(present).doesNotContain(absent);
           assertThat(source.convertRelease()).contains(present).doesNotContain(absent);
         });
+  }
+
+  @Test
+  void configurationFile_isNamed_andNothingThatEtcdIgnoresIsCarriedOver() throws IOException {
+    assertThat(
+            convertRelease(
+                "{configuration: 'max-txn-ops: 5', extraEnvVars: [{name: ETCD_MAX_TXN_OPS, value: '7'}]}"))
+        .contains("missing: the configuration file")
+        .doesNotContain("maxTxnOps");
   }
 
   @Test
@@ -174,14 +174,6 @@ final class ChartConversionTest {
     return new ChartConversion(
             ChartValues.ofStatefulSet(set, new GeneratedSource()), "etcd", "store")
         .manifests("prod");
-  }
-
-  @Test
-  void oneMember_getsANoteAboutItsCutOver() throws IOException {
-    ChartValues values =
-        ChartValues.ofRelease(ChartConversion.YAML.createObjectNode(), new GeneratedSource());
-    assertThat(new ChartConversion(values, "etcd", "store").manifests("prod"))
-        .contains("SingleNode");
   }
 
   @Test

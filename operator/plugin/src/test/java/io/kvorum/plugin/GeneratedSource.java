@@ -24,15 +24,9 @@ final class GeneratedSource implements SourceSettings.Lookup {
     REFERENCE,
     FLAG,
     TWO_WORDS,
-    EXPORT,
-    SHELL_VARIABLE,
-    SHELL_DEFAULT,
-    SHELL_FLAGS,
     SECRET,
     SECRET_REFERENCE,
-    MISSING_CONFIG_MAP,
-    SUBSTITUTION,
-    CONDITION;
+    MISSING_CONFIG_MAP;
 
     boolean isReadable() {
       return compareTo(SECRET) < 0;
@@ -44,7 +38,6 @@ final class GeneratedSource implements SourceSettings.Lookup {
   private final Map<String, String> other = new HashMap<>();
   private final Set<String> secret = new HashSet<>();
   private final List<String> flags = new ArrayList<>();
-  private final List<String> script = new ArrayList<>();
 
   static String variable(String flag) {
     return "ETCD_" + flag.toUpperCase(Locale.ROOT).replace('-', '_');
@@ -75,16 +68,6 @@ final class GeneratedSource implements SourceSettings.Lookup {
       }
       case FLAG -> flags.add("--" + flag + "=" + value);
       case TWO_WORDS -> flags.addAll(List.of("-" + flag, value));
-      case EXPORT -> script.addFirst("export %s='%s' # not --%s=7".formatted(name, value, flag));
-      case SHELL_VARIABLE -> {
-        script.addFirst(own + "=" + value);
-        flags.add("--%s=\"${%s}\"".formatted(flag, own));
-      }
-      case SHELL_DEFAULT -> script.addFirst("export %s=${UNSET:-%s}".formatted(name, value));
-      case SHELL_FLAGS -> {
-        script.addFirst("%s=\"--%s %s\"".formatted(own, flag, value));
-        flags.add("$" + own);
-      }
       case SECRET -> {
         configMap.put(name, "7");
         secret.add(name);
@@ -93,17 +76,7 @@ final class GeneratedSource implements SourceSettings.Lookup {
         secret.add(own);
         flags.add("--%s=1$(%s)".formatted(flag, own));
       }
-      case SUBSTITUTION -> script.addFirst("export %s=$(expr %s | cat)".formatted(name, value));
-      case CONDITION -> {
-        script.add("if [ -e /x ]; then %s='--%s=%s'; fi".formatted(own, flag, value));
-        flags.add("$" + own);
-      }
     }
-  }
-
-  void addToFile(String flag, String value) {
-    other.merge("etcd.yaml", flag + ": " + value + "\n", String::concat);
-    configMap.put("ETCD_CONFIG_FILE", "/mounted/etcd.yaml");
   }
 
   private ObjectNode env(String name) {
@@ -117,7 +90,6 @@ final class GeneratedSource implements SourceSettings.Lookup {
     pod.putArray("containers").add(etcd);
     etcd.withArray("envFrom").addObject().putObject("configMapRef").put("name", "env");
     etcd.withArray("envFrom").addObject().putObject("secretRef").put("name", "env");
-    mount(pod.putArray("volumes"), etcd.putArray("volumeMounts"));
     return new ChartConversion(ChartValues.ofStatefulSet(set, this), "etcd", "store")
         .manifests("prod");
   }
@@ -127,7 +99,6 @@ final class GeneratedSource implements SourceSettings.Lookup {
         command()
             .put("extraEnvVarsCM", "env")
             .put("extraEnvVarsSecret", "env")
-            .put("configuration", other.get("etcd.yaml"))
             .set("extraEnvVars", env);
     return new ChartConversion(ChartValues.ofRelease(values, this), "etcd", "store")
         .manifests("prod");
@@ -135,19 +106,8 @@ final class GeneratedSource implements SourceSettings.Lookup {
 
   private ObjectNode command() {
     ObjectNode container = env.objectNode();
-    ArrayNode args = container.putArray("args");
-    if (script.isEmpty()) {
-      flags.forEach(args::add);
-    } else {
-      container.putArray("command").add("/bin/sh").add("-ec");
-      args.add(String.join("\n", script) + "\nexec etcd " + String.join(" \\\n  ", flags));
-    }
+    flags.forEach(container.putArray("args")::add);
     return container;
-  }
-
-  private static void mount(ArrayNode volumes, ArrayNode mounts) {
-    volumes.addObject().put("name", "files").putObject("configMap").put("name", "other");
-    mounts.addObject().put("name", "files").put("mountPath", "/mounted");
   }
 
   @Override

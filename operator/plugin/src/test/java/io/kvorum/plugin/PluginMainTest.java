@@ -195,7 +195,7 @@ final class PluginMainTest {
           recover --survivor demo-1 | 2 | --confirm-cluster-id
           suspend demo-1           | 1 | the cluster would have no quorum without demo-1
           suspend demo-7           | 1 | has no member demo-7
-          preflight --accept UnsupportedPodSpec            | 1 | is not a running standby
+          preflight --accept UncheckedSource | 1 | is not a running standby
           resume demo-1            | 1 | demo-1 is not suspended
           """)
   void error_isOneLine(String line, int code, String words) {

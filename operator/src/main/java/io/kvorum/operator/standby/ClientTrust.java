@@ -1,11 +1,13 @@
 package io.kvorum.operator.standby;
 
 import io.kvorum.crds.BootstrapSpec;
+import io.kvorum.crds.ObjectRef;
 import io.kvorum.crds.TlsSpec;
 import io.kvorum.node.net.tls.Pem;
 import io.kvorum.node.net.tls.Trust;
 import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.PodTemplate;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -17,13 +19,9 @@ import org.jspecify.annotations.Nullable;
 /// Whether the source's clients and the members would accept each other's certificates. Those of
 /// `importFrom` stand for the clients'. A missing or damaged certificate is not trusted.
 ///
-/// @param membersTrustOthers whether they also admit clients of another CA, such as their own
 /// @param chains what the members present now, and after a rotation
 record ClientTrust(
-    boolean clientsTrustMembers,
-    boolean membersTrustClients,
-    boolean membersTrustOthers,
-    List<List<X509Certificate>> chains) {
+    boolean clientsTrustMembers, boolean membersTrustClients, List<List<X509Certificate>> chains) {
   private static final String KEY_TYPE = "UNKNOWN";
 
   /// Reads the members' bundle and the Secret that it is to become. They differ while CAs overlap.
@@ -38,28 +36,22 @@ record ClientTrust(
     List<List<X509Certificate>> chains =
         own.stream().map(each -> parse(secrets, each, "tls.crt")).toList();
     if (from == null) {
-      return new ClientTrust(false, false, false, chains);
+      return new ClientTrust(false, false, chains);
     }
     List<X509Certificate> authorities = parse(secrets, from.caSecretRef(), "ca.crt");
     List<X509Certificate> client = parse(secrets, from.certSecretRef(), "tls.crt");
     return new ClientTrust(
         chains.stream().allMatch(chain -> trusts(authorities, chain, false)),
-        own.stream().allMatch(each -> trusts(parse(secrets, each, "ca.crt"), client, true)),
-        chains.stream().anyMatch(chain -> haveDifferentIssuers(chain, client))
-            || own.stream()
-                .flatMap(each -> parse(secrets, each, "ca.crt").stream())
-                .anyMatch(authority -> !trusts(List.of(authority), client, true)),
+        Stream.of(
+                parse(secrets, own.getFirst(), PodTemplate.CLIENT_CA),
+                parse(secrets, nextClientAuthorities(settings), "ca.crt"))
+            .allMatch(admitted -> trusts(admitted, client, true)),
         chains);
   }
 
-  /// Two intermediate CAs may share a root that the source does not trust.
-  private static boolean haveDifferentIssuers(
-      List<X509Certificate> one, List<X509Certificate> other) {
-    return !one.isEmpty()
-        && !other.isEmpty()
-        && !one.getFirst()
-            .getIssuerX500Principal()
-            .equals(other.getFirst().getIssuerX500Principal());
+  private static BootstrapSpec.PemRef nextClientAuthorities(ClusterSettings settings) {
+    ObjectRef separate = settings.spec().tls().client().clientCASecretRef();
+    return new BootstrapSpec.PemRef(separate == null ? source(settings) : separate.name(), null);
   }
 
   boolean covers(String host) {

@@ -1,13 +1,10 @@
 package io.kvorum.operator.standby;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.fabric8.kubernetes.api.model.Container;
-import io.fabric8.kubernetes.api.model.EnvVar;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
-import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.ServicePort;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
@@ -17,20 +14,18 @@ import io.kvorum.operator.objects.ClusterObjects;
 import io.kvorum.operator.objects.ClusterSettings;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The objects in the cluster's namespace that tell about the source and its clients.
+/// The objects in the cluster's namespace that tell about the source.
 ///
 /// @param statefulSet the one that the cut-over names; null if there is none
-/// @param configMaps the data of those that the Pods use, by name
-record SourceObjects(
+/// @param configMaps the data of those that give the source's Pods variables, by name
+public record SourceObjects(
     String namespace,
     @Nullable StatefulSet statefulSet,
     List<PersistentVolumeClaim> claims,
@@ -59,13 +54,14 @@ record SourceObjects(
         .anyMatch(source -> source != null && claim.equals(source.getClaimName()));
   }
 
-  /// The Pod that the StatefulSet would create, without the volumes of its claims.
-  Optional<Pod> template() {
+  /// A Pod that the StatefulSet would create, without the volumes of its claims.
+  public Optional<Pod> template(int ordinal) {
     return Optional.ofNullable(statefulSet)
         .map(set ->
             new PodBuilder()
                 .withNewMetadataLike(set.getSpec().getTemplate().getMetadata())
-                .withName(name(set) + "-0")
+                .withName(name(set) + "-" + ordinal)
+                .withNamespace(namespace)
                 .endMetadata()
                 .withNewSpecLike(set.getSpec().getTemplate().getSpec())
                 .removeMatchingFromVolumes(volume ->
@@ -81,7 +77,7 @@ record SourceObjects(
                 Pattern.quote(name(statefulSet))
                     + "-\\d+\\."
                     + domain(String.valueOf(statefulSet.getSpec().getServiceName())))
-            || Stream.concat(template().stream(), podsOfStatefulSet().stream())
+            || Stream.concat(template(0).stream(), podsOfStatefulSet().stream())
                 .anyMatch(pod -> leadsTo(host, pod)));
   }
 
@@ -119,19 +115,8 @@ record SourceObjects(
         .orElse(host);
   }
 
-  static boolean listensOnNode(Pod pod) {
-    return Boolean.TRUE.equals(pod.getSpec().getHostNetwork())
-        || pod.getSpec().getContainers().stream()
-            .flatMap(each -> each.getPorts().stream())
-            .anyMatch(port -> port.getHostPort() != null);
-  }
-
   private String domain(String service) {
     return Pattern.quote(service) + "(\\." + Pattern.quote(namespace) + "(\\.svc(\\..*)?)?)?";
-  }
-
-  boolean isDirect(String host, @Nullable ObjectRef redirected) {
-    return service(redirected).filter(service -> isAddressOf(host, service)).isEmpty();
   }
 
   static boolean selects(Service service, Pod pod) {
@@ -165,58 +150,24 @@ record SourceObjects(
         .equals(ClusterObjects.clientService(settings).getSpec().getSelector());
   }
 
-  /// A container's command, variables and ConfigMaps.
-  String text(Pod pod, Container container) {
-    var budget = new StartCommand.Budget();
-    return Stream.of(
-            container.getCommand().stream(),
-            container.getArgs().stream(),
-            container.getEnv().stream()
-                .map(each -> each.getName() + "=" + budget.spend(value(each))),
-            configMapsOf(pod.getSpec(), container)
-                .flatMap(name -> configMaps.getOrDefault(name, Map.of()).entrySet().stream())
-                .map(each -> each.getKey() + "=" + each.getValue()))
-        .flatMap(lines -> lines)
-        .collect(Collectors.joining("\n"));
-  }
-
-  private String value(EnvVar variable) {
-    return Optional.ofNullable(variable.getValueFrom())
-        .map(from -> from.getConfigMapKeyRef())
-        .map(key -> configMaps.getOrDefault(key.getName(), Map.of()).get(key.getKey()))
-        .orElseGet(() -> Objects.toString(variable.getValue(), ""));
-  }
-
-  static Stream<String> configMapsOf(Stream<Pod> pods) {
-    return pods.map(Pod::getSpec)
-        .flatMap(pod ->
-            Stream.concat(pod.getContainers().stream(), pod.getInitContainers().stream())
-                .flatMap(each -> configMapsOf(pod, each)))
+  /// The ConfigMaps that give these Pods their variables.
+  public static Stream<String> configMapsOf(List<Pod> pods) {
+    return pods.stream()
+        .map(pod -> SourceSettings.container(JSON.valueToTree(pod.getSpec())))
+        .flatMap(etcd ->
+            Stream.of("configMapRef", "configMapKeyRef")
+                .flatMap(field -> etcd.findValues(field).stream()))
+        .map(reference -> reference.path("name").asText())
+        .filter(name -> !name.isEmpty())
         .distinct();
   }
 
-  private static Stream<String> configMapsOf(PodSpec pod, Container container) {
-    return Stream.of(
-            container.getEnvFrom().stream()
-                .filter(each -> each.getConfigMapRef() != null)
-                .map(each -> each.getConfigMapRef().getName()),
-            container.getEnv().stream()
-                .filter(each ->
-                    each.getValueFrom() != null && each.getValueFrom().getConfigMapKeyRef() != null)
-                .map(each -> each.getValueFrom().getConfigMapKeyRef().getName()),
-            pod.getVolumes().stream()
-                .filter(each ->
-                    container.getVolumeMounts().stream()
-                        .anyMatch(mount -> mount.getName().equals(each.getName())))
-                .flatMap(each -> JSON.valueToTree(each).findValues("configMap").stream())
-                .map(each -> each.path("name").asText()))
-        .flatMap(names -> names)
-        .filter(name -> name != null && !name.isEmpty())
-        .distinct();
+  public SourceObjects withConfigMaps(Map<String, Map<String, String>> data) {
+    return new SourceObjects(namespace, statefulSet, claims, services, pods, data);
   }
 
-  SourceSettings settings(Pod pod) {
-    return new SourceSettings(JSON.valueToTree(pod.getSpec()), this);
+  public SourceSettings settings(Pod pod) {
+    return new SourceSettings(JSON.valueToTree(pod), this);
   }
 
   @Override

@@ -1,31 +1,45 @@
 package io.kvorum.operator.standby;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// The settings with which etcd runs in a Pod: its variables, its flags, or its configuration file.
-/// Each has the name of its variable, such as `ETCD_MAX_TXN_OPS`.
+/// The flags and variables that a Pod's spec gives etcd. Each has the name of its variable, such as
+/// `ETCD_MAX_TXN_OPS`. No script or file is read; [#unread] names those.
 ///
 /// A value from a Secret counts as unknown, so no caller can print it.
 public final class SourceSettings {
-  static final String IMAGE = "(.*/)?etcd([:@][^/]*)?";
-  private static final String CONFIG_FILE = "ETCD_CONFIG_FILE";
+  public static final String DATA_DIR = "ETCD_DATA_DIR";
+
+  private static final long DEFAULT_QUOTA_BYTES = 2L << 30;
+
+  /// Stands for an unknown part of a value. No argument or variable can have this character.
+  private static final String UNKNOWN = "\0";
+
+  /// Bounds the text that variables expand to, so that no Pod can exhaust the operator's memory.
+  private static final int MAX_CHARACTERS = 1 << 18;
+
+  private static final String IMAGE = "(.*/)?etcd([:@][^/]*)?";
+  private static final String PROGRAM = "((/usr(/local)?|/opt/bitnami/etcd)?/bin/)?etcd";
   private static final Pattern REFERENCE = Pattern.compile("\\$\\$|\\$\\(([\\w.-]+)\\)");
+  private static final Pattern FLAG = Pattern.compile("(?s)--?([a-z][a-z0-9-]*)(?:=(.*))?");
+
+  /// The word after such a flag is not its value.
+  private static final String BOOLEAN =
+      ".*_(AUTO_TLS|CERT_AUTH|ENABLE_(V2|PPROF|GRPC_GATEWAY)|CORRUPT_CHECK|PRE_VOTE|DEBUG)";
 
   /// The objects of the Pod's namespace. An answer is empty if the object cannot be read.
   public interface Lookup {
@@ -34,7 +48,7 @@ public final class SourceSettings {
     Optional<Set<String>> secretKeys(String name);
   }
 
-  /// One entry of a Secret or ConfigMap.
+  /// One entry of a Secret.
   public record KeyRef(String name, String key) {}
 
   private final JsonNode pod;
@@ -42,113 +56,184 @@ public final class SourceSettings {
   private final Lookup lookup;
   private final Map<String, String> settings = new TreeMap<>();
   private final Map<String, KeyRef> secrets = new HashMap<>();
-  private final Set<String> notes = new LinkedHashSet<>();
-  private final Set<String> unreadCredentials = new LinkedHashSet<>();
-  private final Set<String> doubts = new LinkedHashSet<>();
-  private final StartCommand.Budget budget = new StartCommand.Budget();
+  private final Set<String> unread = new LinkedHashSet<>();
+  private long charactersLeft = MAX_CHARACTERS;
 
-  /// @param pod the spec of a Pod, or of a StatefulSet's template
+  /// @param pod a Pod, or a StatefulSet's template
   public SourceSettings(JsonNode pod, Lookup lookup) {
     this.pod = pod;
     this.lookup = lookup;
-    container = container(pod);
+    container = container(pod.path("spec"));
     container.path("envFrom").forEach(this::readAll);
     container.path("env").forEach(this::readVariable);
-    List<String> words =
+    readCommand(
         Stream.of("command", "args")
             .flatMap(field -> container.path(field).valueStream())
             .map(word -> expand(word.asText()))
-            .toList();
-    settings.putAll(new StartCommand(settings, this::file, doubts).settings(words));
-    notes.addAll(doubts);
-    // An empty flag leaves the variable in effect.
-    if (settings.containsKey(CONFIG_FILE)) {
-      doubts.add("the configuration file");
-    }
+            .toList());
     settings.values().removeIf(String::isEmpty);
-    if (settings.containsKey(CONFIG_FILE)) {
-      readConfigFile();
+    // With a file, etcd ignores all else. Bitnami's image writes one from ETCD_CFG_*.
+    if (names().stream().anyMatch(name -> name.matches("ETCD_(CONFIG_FILE|CFG_.*)"))) {
+      unread.add("the configuration file");
+      settings
+          .keySet()
+          .removeIf(
+              name -> name.matches("ETCD_(?!ROOT_PASSWORD|DISASTER_RECOVERY|CLUSTER_DOMAIN).*"));
     }
   }
 
-  /// The container that most likely runs etcd. A sidecar may have the same image.
-  public static JsonNode container(JsonNode pod) {
-    return pod.path("containers")
+  /// The container of a Pod's spec that most likely runs etcd. A sidecar may have the same image.
+  public static JsonNode container(JsonNode spec) {
+    return spec.path("containers")
         .valueStream()
         .min(
             Comparator.comparing((JsonNode each) -> !each.path("name").asText().equals("etcd"))
                 .thenComparing(each -> !each.toString().contains("--listen-peer-urls"))
                 .thenComparing(each -> !each.path("image").asText().matches(IMAGE))
                 .thenComparing(each -> !each.path("name").asText().contains("etcd")))
-        .orElse(pod.at("/containers/0"));
+        .orElse(spec.at("/containers/0"));
   }
 
-  /// What is set, in alphabetical order. [#notes] says where there may be more.
+  public String containerName() {
+    return container.path("name").asText();
+  }
+
+  /// What is set, in alphabetical order.
   public List<String> names() {
     return List.copyOf(settings.keySet());
   }
 
   /// Empty if it is not set, or if its value is unknown. [#names] tells which.
   public Optional<String> value(String name) {
-    return Optional.ofNullable(settings.get(name))
-        .filter(value -> !value.contains(StartCommand.UNKNOWN));
+    return Optional.ofNullable(settings.get(name)).filter(value -> !value.contains(UNKNOWN));
   }
 
   /// The value with `?` for each unknown part, such as the Pod's address in a URL.
   public String partialValue(String name) {
-    return settings.getOrDefault(name, "").replace(StartCommand.UNKNOWN, "?");
+    return settings.getOrDefault(name, "").replace(UNKNOWN, "?");
   }
 
-  String containerName() {
-    return container.path("name").asText();
+  /// Whether a switch is on, or has an unknown value.
+  public boolean mayBeOn(String name) {
+    return partialValue(name).matches("(?i)[yt1?].*");
   }
 
-  List<String> unknownParts() {
-    return SourcePodSpec.unknownParts(pod, this);
+  /// A limit of etcd; empty if it is unknown. 0 stands for the default, and less for no limit.
+  public OptionalLong limit(String name, long byDefault) {
+    String text = partialValue(name);
+    if (text.isEmpty() ? !unread.isEmpty() : !text.matches("0?|-?[1-9]\\d*")) {
+      return OptionalLong.empty();
+    }
+    long value = text.isEmpty() ? 0 : (long) Double.parseDouble(text);
+    return OptionalLong.of(value == 0 ? byDefault : value < 0 ? Long.MAX_VALUE : value);
   }
 
-  /// Whether the data seems to be on no persistent volume. `false` does not mean that it is safe.
+  /// Empty if anything that was not read may set it.
+  public OptionalLong quotaBytes() {
+    return unread.isEmpty()
+        ? limit("ETCD_QUOTA_BACKEND_BYTES", DEFAULT_QUOTA_BYTES)
+        : OptionalLong.empty();
+  }
+
+  /// What may hold further settings. No entry has a value.
+  public List<String> unread() {
+    return List.copyOf(unread);
+  }
+
+  /// What runs in the Pod besides etcd, or keeps its data in an unknown place. An image that is
+  /// named etcd is trusted, with its own entrypoint.
+  public List<String> uncheckedParts() {
+    var parts = new ArrayList<>(unread);
+    Stream.concat(
+            pod.at("/spec/containers").valueStream().filter(each -> !each.equals(container)),
+            pod.at("/spec/initContainers")
+                .valueStream()
+                .filter(each -> each.path("restartPolicy").asText().equals("Always")))
+        .forEach(each -> parts.add("the container " + each.path("name").asText()));
+    if (!container.path("image").asText().matches(IMAGE)) {
+      parts.add("an image that is not named etcd");
+    }
+    JsonNode hook = container.at("/lifecycle/preStop");
+    if (!hook.isEmpty() && !onlySleeps(hook)) {
+      parts.add("a preStop hook");
+    }
+    if (directories().anyMatch(Optional::isEmpty)) {
+      parts.add("the data directory");
+    }
+    return parts;
+  }
+
+  private static boolean onlySleeps(JsonNode hook) {
+    List<String> words = hook.at("/exec/command").valueStream().map(JsonNode::asText).toList();
+    return hook.has("sleep")
+        || String.join(" ", words).matches("((/bin/)?(ba)?sh -c )?(/bin/)?sleep \\d+");
+  }
+
+  /// Whether a new Pod is known to lack some of the data.
   boolean losesData() {
-    Predicate<JsonNode> persists =
-        mount -> SourcePodSpec.is("persistentVolumeClaim|hostPath|nfs", pod, mount);
-    return container.path("volumeMounts").valueStream().noneMatch(persists)
-        || Stream.of("ETCD_DATA_DIR", "ETCD_WAL_DIR")
-            .flatMap(name -> directory(name).stream())
-            .flatMap(path -> Stream.of(path + "/member/wal", path + "/member/snap"))
-            .anyMatch(path -> innermostMount(path).filter(persists).isEmpty());
+    return mounts().noneMatch(this::persists)
+        || directories()
+            .flatMap(Optional::stream)
+            .anyMatch(directory ->
+                mountsOf(directory).isEmpty()
+                    || !mountsOf(directory).stream().allMatch(this::persists));
   }
 
-  private Optional<JsonNode> innermostMount(String path) {
-    return container
-        .path("volumeMounts")
-        .valueStream()
-        .filter(mount -> normalized(path).startsWith(mountPath(mount)))
-        .max(Comparator.comparingInt(mount -> mountPath(mount).length()));
+  private Stream<Optional<Path>> directories() {
+    return Stream.of(DATA_DIR, "ETCD_WAL_DIR")
+        .filter(name -> name.equals(DATA_DIR) || settings.containsKey(name))
+        .map(this::path);
   }
 
-  /// A setting as an absolute path; empty if its beginning is unknown, or if it has `..`.
-  private Optional<String> directory(String name) {
-    String path = partialValue(name);
-    String base = container.path("workingDir").asText("?").replaceFirst("/*$", "/");
-    return Optional.of(path.matches("[^/?].*") ? base + path.replaceFirst("^\\./", "") : path)
-        .filter(each -> each.matches("/[^?].*") && !each.contains("/.."));
+  /// A setting as an absolute path; empty if it is unknown.
+  public Optional<Path> path(String name) {
+    String base = container.path("workingDir").asText("");
+    return value(name)
+        .map(text -> text.startsWith("/") || base.isEmpty() ? text : base + "/" + text)
+        .filter(text -> text.startsWith("/"))
+        .map(SourceSettings::absolute);
+  }
+
+  /// The innermost mounts above a path, then those below it. Empty if none is above it.
+  public List<JsonNode> mountsOf(Path path) {
+    return mounts()
+        .map(SourceSettings::mountPath)
+        .filter(path::startsWith)
+        .max(Comparator.comparingInt(Path::getNameCount))
+        .map(innermost ->
+            Stream.concat(
+                    mounts().filter(each -> mountPath(each).equals(innermost)),
+                    mounts().filter(each -> mountPath(each).startsWith(path)))
+                .distinct()
+                .toList())
+        .orElse(List.of());
+  }
+
+  private Stream<JsonNode> mounts() {
+    return container.path("volumeMounts").valueStream();
+  }
+
+  private static Path mountPath(JsonNode mount) {
+    return absolute(mount.path("mountPath").asText());
   }
 
   /// The kubelet resolves a relative mount from the root.
-  private static String normalized(String directory) {
-    return ("/" + directory + "/").replaceAll("/(\\.?/)++", "/");
+  public static Path absolute(String path) {
+    return Path.of("/", path.replaceAll("[^ -~]", "?")).normalize();
   }
 
-  /// Whether the container runtime decides which mount hides another.
-  private boolean hasAmbiguousMounts() {
-    List<String> paths =
-        container.path("volumeMounts").valueStream().map(SourceSettings::mountPath).toList();
-    return Set.copyOf(paths).size() < paths.size()
-        || paths.stream().anyMatch(path -> path.contains("/../"));
+  /// A mount without a volume is a claim of the StatefulSet.
+  private boolean persists(JsonNode mount) {
+    return volume(mount)
+        .map(each -> Stream.of("persistentVolumeClaim", "hostPath", "nfs").anyMatch(each::has))
+        .orElse(true);
   }
 
-  private static String mountPath(JsonNode mount) {
-    return normalized(mount.path("mountPath").asText());
+  private Optional<JsonNode> volume(JsonNode mount) {
+    return pod.at("/spec/volumes")
+        .valueStream()
+        .filter(each -> each.path("name").equals(mount.path("name")))
+        .findFirst();
   }
 
   /// The Secret that has a setting's value.
@@ -158,7 +243,28 @@ public final class SourceSettings {
 
   /// The Secret that has the file which a setting names.
   public Optional<KeyRef> secretOfFile(String name) {
-    return value(name).flatMap(path -> mounted(path, "secret"));
+    return path(name)
+        .flatMap(file -> mountsOf(file).stream().findFirst().flatMap(at -> secretAt(at, file)));
+  }
+
+  private Optional<KeyRef> secretAt(JsonNode mount, Path file) {
+    JsonNode secret = volume(mount).orElse(mount).path("secret");
+    String inVolume =
+        absolute(mount.path("subPath").asText())
+            .resolve(mountPath(mount).relativize(file))
+            .toString()
+            .substring(1);
+    Stream<String> keys =
+        secret.path("items").isEmpty()
+            ? Stream.of(inVolume)
+            : secret
+                .path("items")
+                .valueStream()
+                .filter(item -> item.path("path").asText().equals(inVolume))
+                .map(item -> item.path("key").asText());
+    return secret.isEmpty()
+        ? Optional.empty()
+        : keys.findFirst().map(key -> new KeyRef(secret.path("secretName").asText(), key));
   }
 
   /// Whether the Secret can be read, and has this entry.
@@ -166,54 +272,77 @@ public final class SourceSettings {
     return lookup.secretKeys(entry.name()).orElse(Set.of()).contains(entry.key());
   }
 
-  /// What was not read or has no effect. No note has a value.
-  public List<String> notes() {
-    return Stream.concat(unreadCredentials.stream(), notes.stream()).distinct().toList();
-  }
-
-  /// Whether all was read and understood, except perhaps root's credentials.
-  boolean isComplete() {
-    return notes.isEmpty();
-  }
-
-  /// Why etcd may have other directories than the settings say.
-  List<String> doubts() {
-    return doubts.stream().map(note -> note.replaceAll("^Not \\w+: |; its .*", "")).toList();
-  }
-
   private void readAll(JsonNode source) {
     String prefix = source.path("prefix").asText();
-    // These variables can only be root's credentials.
-    Set<String> unread = prefix.startsWith("ETCD_ROOT_") ? unreadCredentials : doubts;
-    if (source.has("secretRef")) {
-      String name = source.at("/secretRef/name").asText();
-      lookup
-          .secretKeys(name)
-          .ifPresentOrElse(
-              keys -> keys.forEach(key -> setSecret(prefix + key, new KeyRef(name, key))),
-              () -> unread.add("Not read: the variables in the Secret " + name));
-    } else {
-      String name = source.at("/configMapRef/name").asText();
-      lookup
-          .configMap(name)
-          .filter(
-              data -> data.keySet().stream().allMatch(key -> budget.take((prefix + key).length())))
-          .ifPresentOrElse(
-              data -> data.forEach((key, value) -> set(prefix + key, value)),
-              () -> unread.add("Not read: the variables in the ConfigMap " + name));
+    String secret = source.at("/secretRef/name").asText();
+    String configMap = source.at("/configMapRef/name").asText();
+    Optional<Set<String>> keys = secret.isEmpty() ? Optional.empty() : lookup.secretKeys(secret);
+    Optional<Map<String, String>> data =
+        configMap.isEmpty() ? Optional.empty() : lookup.configMap(configMap);
+    if (keys.isPresent()) {
+      keys.get().forEach(key -> setSecret(prefix + key, new KeyRef(secret, key)));
+    } else if (data.isPresent()
+        && data.get().keySet().stream().allMatch(key -> fits(prefix + key))) {
+      data.get().forEach((key, value) -> set(prefix + key, value));
+    } else if (!prefix.startsWith("ETCD_ROOT_")) {
+      // With that prefix, they can only be root's credentials.
+      unread.add(
+          "the variables in the "
+              + (secret.isEmpty() ? "ConfigMap " + configMap : "Secret " + secret));
     }
   }
 
   private void readVariable(JsonNode variable) {
     String name = variable.path("name").asText();
     JsonNode from = variable.path("valueFrom");
+    String field = from.at("/fieldRef/fieldPath").asText();
     if (from.has("secretKeyRef")) {
       setSecret(name, keyRef(from.path("secretKeyRef")));
     } else if (from.has("configMapKeyRef")) {
-      set(name, entry(keyRef(from.path("configMapKeyRef"))).orElse(StartCommand.UNKNOWN));
+      KeyRef entry = keyRef(from.path("configMapKeyRef"));
+      set(name, lookup.configMap(entry.name()).map(data -> data.get(entry.key())).orElse(UNKNOWN));
+    } else if (field.matches("metadata\\.name(space)?")) {
+      set(name, pod.at("/" + field.replace('.', '/')).asText(UNKNOWN));
     } else {
-      set(name, from.isEmpty() ? expand(variable.path("value").asText("")) : StartCommand.UNKNOWN);
+      set(name, from.isEmpty() ? expand(variable.path("value").asText("")) : UNKNOWN);
     }
+  }
+
+  /// Another program may pass its flags on to etcd, so those are read too.
+  private void readCommand(List<String> words) {
+    if (words.isEmpty()
+        || (container.path("command").isEmpty() && words.getFirst().startsWith("-"))) {
+      readFlags(words);
+    } else if (words.getFirst().matches(PROGRAM)) {
+      readFlags(words.subList(1, words.size()));
+    } else {
+      unread.add("a command that is not etcd");
+      readFlags(words.stream().dropWhile(word -> !word.startsWith("--")).toList());
+    }
+  }
+
+  private void readFlags(List<String> words) {
+    for (int at = 0; at < words.size(); at++) {
+      Matcher flag = FLAG.matcher(words.get(at));
+      if (!flag.matches()) {
+        unread.add("an argument that is not a flag");
+        continue;
+      }
+      String name = variable(flag.group(1));
+      if (flag.group(2) != null) {
+        set(name, flag.group(2));
+      } else if (name.matches(BOOLEAN)
+          || at + 1 == words.size()
+          || words.get(at + 1).startsWith("--")) {
+        set(name, "true");
+      } else {
+        set(name, words.get(++at));
+      }
+    }
+  }
+
+  public static String variable(String flag) {
+    return "ETCD_" + flag.toUpperCase(Locale.ROOT).replace('-', '_');
   }
 
   private void set(String name, String value) {
@@ -222,7 +351,7 @@ public final class SourceSettings {
   }
 
   private void setSecret(String name, KeyRef secret) {
-    settings.put(name, StartCommand.UNKNOWN);
+    settings.put(name, UNKNOWN);
     secrets.put(name, secret);
   }
 
@@ -231,89 +360,19 @@ public final class SourceSettings {
   }
 
   /// Replaces `$(NAME)` as the kubelet does. A name that is not set here may be set by an object
-  /// that was not read, or be a shell's command.
+  /// that was not read.
   private String expand(String text) {
     return REFERENCE
         .matcher(text)
-        .replaceAll(found ->
-            Matcher.quoteReplacement(
-                found.group(1) == null
-                    ? "$"
-                    : budget.spend(settings.getOrDefault(found.group(1), StartCommand.UNKNOWN))));
-  }
-
-  private void readConfigFile() {
-    Optional<JsonNode> file = value(CONFIG_FILE).flatMap(this::file).flatMap(SourceSettings::parse);
-    settings.remove(CONFIG_FILE);
-    // Bitnami's image reads some variables itself.
-    List<String> ignored =
-        names().stream()
-            .filter(
-                name -> name.matches("ETCD_(?!ROOT_PASSWORD|DISASTER_RECOVERY|CLUSTER_DOMAIN).*"))
-            .toList();
-    if (!ignored.isEmpty()) {
-      ignored.forEach(settings::remove);
-      notes.add("etcd has a configuration file, so it ignores " + String.join(", ", ignored));
-    }
-    file.ifPresentOrElse(
-        fields -> readFields("", fields),
-        () -> notes.add("Not read: etcd's configuration file, which has all its settings"));
-  }
-
-  private static Optional<JsonNode> parse(String yaml) {
-    try {
-      return Optional.of(new YAMLMapper().readTree(yaml)).filter(ObjectNode.class::isInstance);
-    } catch (JsonProcessingException _) {
-      return Optional.empty();
-    }
-  }
-
-  private void readFields(String prefix, JsonNode fields) {
-    for (Map.Entry<String, JsonNode> field : fields.properties()) {
-      JsonNode value = field.getValue();
-      String text = value.isContainerNode() ? value.toString() : value.asText("");
-      if (field.getKey().matches("(client|peer)-transport-security")) {
-        readFields(field.getKey().startsWith("peer") ? "peer-" : "", value);
-      } else if (field.getKey().contains("_")) {
-        notes.add("etcd ignores the fields of its configuration file that have an underscore");
-      } else if (!text.isEmpty()) {
-        set(StartCommand.variable(prefix + field.getKey()), text);
-      }
-    }
-  }
-
-  private Optional<String> file(String path) {
-    return mounted(path, "configMap").flatMap(this::entry);
-  }
-
-  private Optional<String> entry(KeyRef entry) {
-    return lookup.configMap(entry.name()).map(data -> data.get(entry.key()));
-  }
-
-  /// The entry behind a file, if the innermost mount above it is a volume of this type.
-  private Optional<KeyRef> mounted(String path, String type) {
-    Path file = Path.of(path.replaceAll("[^ -~]", "?")).normalize();
-    return innermostMount(file.toString())
-        .filter(_ -> file.isAbsolute() && !hasAmbiguousMounts())
-        .flatMap(mount -> {
-          Path below = Path.of(mountPath(mount)).relativize(file);
-          String inVolume = Path.of(mount.path("subPath").asText()).resolve(below).toString();
-          return pod.path("volumes")
-              .valueStream()
-              .filter(volume -> volume.path("name").equals(mount.path("name")) && volume.has(type))
-              .flatMap(volume -> entriesAt(inVolume, volume.path(type)))
-              .findFirst();
+        .replaceAll(found -> {
+          String value =
+              found.group(1) == null ? "$" : settings.getOrDefault(found.group(1), UNKNOWN);
+          return Matcher.quoteReplacement(fits(value) ? value : UNKNOWN);
         });
   }
 
-  private static Stream<KeyRef> entriesAt(String path, JsonNode source) {
-    String name = source.path("name").asText(source.path("secretName").asText());
-    return source.path("items").isEmpty()
-        ? Stream.of(new KeyRef(name, path))
-        : source
-            .path("items")
-            .valueStream()
-            .filter(item -> item.path("path").asText().equals(path))
-            .map(item -> new KeyRef(name, item.path("key").asText()));
+  private boolean fits(String text) {
+    charactersLeft -= text.length();
+    return charactersLeft >= 0;
   }
 }

@@ -139,7 +139,8 @@ public final class StandbyHealthRules {
                         || (id != record.getFence()
                             && !record.getAbandonedFencesList().contains(id)))
                 .count(),
-        record.getSource().getVoters());
+        record.getSource().getVoters(),
+        record.getSource().getDatabaseBytes() == 0 ? null : record.getSource().getDatabaseBytes());
   }
 
   private static Duration lag(StandbyRecord record, Instant now) {

@@ -2,10 +2,12 @@ package io.kvorum.operator.standby;
 
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.crds.Defaults;
+import io.kvorum.crds.ObjectRef;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreOperationSpec;
 import io.kvorum.node.proto.standby.StandbyRecord.Phase;
@@ -42,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Observes the import of one cluster. The agents and the source's objects are in no cache.
 public final class StandbyObserver {
-  /// The preflight check reads no more ConfigMaps than this. The source's come first.
+  /// The preflight check reads no more ConfigMaps than this.
   private static final int MAX_CONFIG_MAPS = 32;
 
   /// What the cluster's observer has found.
@@ -201,37 +203,26 @@ public final class StandbyObserver {
                   .inNamespace(namespace)
                   .withName(spec.statefulSetRef().name())
                   .get();
-      var named =
+      List<Service> services = client.services().inNamespace(namespace).list().getItems();
+      var objects =
           new SourceObjects(
               namespace,
               set,
               set == null
                   ? List.of()
                   : client.persistentVolumeClaims().inNamespace(namespace).list().getItems(),
-              client.services().inNamespace(namespace).list().getItems(),
-              List.of(),
+              services,
+              client
+                  .pods()
+                  .inNamespace(namespace)
+                  .withLabels(hasBegun ? selector(spec, set, services) : Map.of())
+                  .list()
+                  .getItems(),
               Map.of());
-      Optional<Map<String, String>> selector =
-          hasBegun && (set == null || !PreflightRules.isScaledDown(set))
-              ? Optional.ofNullable(set)
-                  .map(each -> each.getSpec().getSelector().getMatchLabels())
-                  .or(() ->
-                      named.service(spec.serviceRef()).map(each -> each.getSpec().getSelector()))
-              : Optional.of(Map.of());
-      List<Pod> pods =
-          selector
-              .map(labels ->
-                  client.pods().inNamespace(namespace).withLabels(labels).list().getItems())
-              .orElse(List.of());
       return new ReadResult.Known<>(
           new Found(
-              new SourceObjects(
-                  namespace,
-                  set,
-                  named.claims(),
-                  named.services(),
-                  pods,
-                  configMaps(namespace, Stream.concat(named.template().stream(), pods.stream()))),
+              objects.withConfigMaps(
+                  configMaps(namespace, PreflightRules.sourcePods(settings, objects))),
               hasBegun || !caches.mayCreatePods(namespace)
                   ? null
                   : new StandbySteps(client, settings).denial(spec).orElse(null),
@@ -243,7 +234,21 @@ public final class StandbyObserver {
     }
   }
 
-  private Map<String, Map<String, String>> configMaps(String namespace, Stream<Pod> pods) {
+  private static Map<String, String> selector(
+      StoreOperationSpec.CutOver spec, @Nullable StatefulSet set, List<Service> services) {
+    if (set != null) {
+      return PreflightRules.isScaledDown(set)
+          ? Map.of()
+          : set.getSpec().getSelector().getMatchLabels();
+    }
+    return services.stream()
+        .filter(each -> new ObjectRef(SourceObjects.name(each)).equals(spec.serviceRef()))
+        .map(each -> each.getSpec().getSelector())
+        .findFirst()
+        .orElse(Map.of());
+  }
+
+  private Map<String, Map<String, String>> configMaps(String namespace, List<Pod> pods) {
     return SourceObjects.configMapsOf(pods)
         .limit(MAX_CONFIG_MAPS)
         .flatMap(name ->

@@ -2,6 +2,8 @@ package io.kvorum.operator.standby;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.kvorum.operator.jobs.JobFields;
 import io.kvorum.testkit.fuzz.FuzzTarget;
 import io.kvorum.testkit.fuzz.FuzzedParser;
@@ -10,28 +12,15 @@ import java.lang.reflect.InvocationTargetException;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.ZoneId;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
-/// Texts that the operator gets from its users: etcd's start script, a schedule, a Job's message.
+/// Texts that the operator gets from its users: etcd's arguments, a schedule, a Job's message.
 final class OperatorTextFuzzTest extends FuzzTarget {
-
-  private static final String SCRIPT =
-      """
-      set -eo pipefail # comment
-      export ETCD_NAME=${HOSTNAME:-a} PEERS="a=$(hostname -f),`id`"
-      if [ -e /data ]; then STATE='existing'; fi
-      exec etcd --initial-cluster "$PEERS" \\
-        --initial-cluster-state=$STATE --auto-tls "$@" 2>&1
-      """;
 
   @Override
   protected List<FuzzedParser> parsers() throws Exception {
     return List.of(
-        FuzzedParser.ofText(script -> read(List.of("sh", "-ec", script, "sh", "--debug")))
-            .seeds(SCRIPT),
         FuzzedParser.ofText(line -> read(List.of(line.split(" ", -1))))
             .seeds("/usr/bin/etcd --name a --data-dir=/d"),
         schedules().seeds("*/15 2 * * MON-FRI", "0,30 0-23/2 29 feb *").findings("0 0-23/ * * *"),
@@ -40,8 +29,18 @@ final class OperatorTextFuzzTest extends FuzzTarget {
   }
 
   private static void read(List<String> words) {
-    new StartCommand(Map.of("HOSTNAME", "etcd-0"), _ -> Optional.empty(), new HashSet<>())
-        .settings(words);
+    Pod pod =
+        new PodBuilder()
+            .withNewSpec()
+            .addNewContainer()
+            .withArgs(words)
+            .endContainer()
+            .endSpec()
+            .build();
+    var _ =
+        new SourceObjects("default", null, List.of(), List.of(), List.of(), Map.of())
+            .settings(pod)
+            .uncheckedParts();
   }
 
   private static FuzzedParser schedules() throws ReflectiveOperationException {

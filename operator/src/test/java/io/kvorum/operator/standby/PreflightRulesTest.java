@@ -9,6 +9,7 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.kvorum.crds.CutOverRisk;
 import io.kvorum.crds.ObjectRef;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.StoreOperationSpec;
@@ -23,10 +24,8 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.time.Instant;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -41,7 +40,7 @@ final class PreflightRulesTest {
       """
       spec: {bootstrap: {importFrom: {endpoints: ['http://etcd-0.peers:2379', 'http://etcd-1.peers.default.svc:2379']}}}
       cutOver: {fence: Alarm, maxPause: 10s, serviceRef: {name: etcd}, statefulSetRef: {name: etcd}}
-      status: {sourceVersion: 3.6.18}
+      status: {sourceVersion: 3.6.18, sourceDatabaseBytes: 1000000}
       nodes: [a, b, c]
       service: {metadata: {name: etcd}, spec: {selector: {app: etcd}, ports: [{port: 2379}]}}
       peers: {metadata: {name: peers}, spec: {selector: {app: etcd}, publishNotReadyAddresses: true}}
@@ -49,7 +48,23 @@ final class PreflightRulesTest {
       etcd: {name: etcd, image: etcd, args: [--data-dir=/data/etcd], envFrom: [{configMapRef: {name: config}}], volumeMounts: [{name: data, mountPath: /data}]}
       config: {}
       claim: {metadata: {name: data-etcd-0}}
-      pod: {metadata: {name: app}, spec: {containers: [{name: app, args: ['--store=etcd.default.svc:2379', peers, 'peers.other.svc:2379']}]}}
+      pod: {metadata: {name: app}, spec: {containers: [{name: app}]}}
+      """;
+
+  /// The Pod of Bitnami's chart, with its init container for permissions.
+  private static final String BITNAMI =
+      """
+      /etcd/image = bitnami/etcd:3
+      /etcd/args = []
+      /etcd/envFrom = []
+      /etcd/env = [{name: MY_POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}, {name: ETCD_NAME, value: '$(MY_POD_NAME)'}, {name: ETCD_DATA_DIR, value: /bitnami/etcd/data}, {name: ETCD_ROOT_PASSWORD, valueFrom: {secretKeyRef: {name: etcd, key: a}}}, {name: ETCD_AUTH_TOKEN, value: jwt}]
+      /etcd/livenessProbe = {exec: {command: [/opt/bitnami/scripts/etcd/healthcheck.sh]}, periodSeconds: 30, failureThreshold: 5}
+      /etcd/readinessProbe/exec/command = [/opt/bitnami/scripts/etcd/healthcheck.sh]
+      /etcd/volumeMounts = [{name: data, mountPath: /bitnami/etcd}, {name: e, mountPath: /opt/bitnami/etcd/conf/, subPath: conf}, {name: e, mountPath: /tmp, subPath: tmp}, {name: s, mountPath: /opt/bitnami/etcd/certs/token/, readOnly: true}]
+      /set/spec/template/spec/volumes = [{name: e, emptyDir: {}}, {name: s, secret: {secretName: jwt}}]
+      /set/spec/template/spec/initContainers = [{name: volume-permissions, volumeMounts: [{name: data, mountPath: /bitnami/etcd}]}]
+      /service/spec/ports = [{name: client, port: 2379}, {name: peer, port: 2380}]
+      /status/sourceAuthEnabled = true
       """;
 
   @Test
@@ -66,15 +81,33 @@ final class PreflightRulesTest {
   }
 
   @Test
+  void bitnamisChart_needsNoConsent() {
+    for (String version : List.of("3.5.21", "3.6.4")) {
+      String chart = BITNAMI + "/status/sourceVersion = " + version + "\n";
+      assertThat(source(chart).preflight().rejections()).isEmpty();
+      assertThat(
+              source(chart + "/voters = 1\n/nodes = [a]\n/spec/replicas = 1")
+                  .preflight()
+                  .rejections())
+          .isEmpty();
+    }
+  }
+
+  @Test
+  void plainStatefulSet_needsNoConsent() {
+    for (String version : List.of("3.5.21", "3.6.4")) {
+      String edits =
+          "/etcd/livenessProbe/httpGet/path = /health\n/status/sourceVersion = " + version;
+      assertThat(source(edits).preflight().rejections()).isEmpty();
+    }
+  }
+
+  @Test
   void variablesThatDouble_areNotExpandedWithoutEnd() {
     String variables =
         "/etcd/env = [{name: A, value: /a}%s]\n/etcd/args = ['--data-dir=$(A)']"
             .formatted(", {name: A, value: '$(A)$(A)'}".repeat(40));
-    String script =
-        "/etcd/command = [sh, -c, 'A=/a; %s etcd --data-dir=$A']".formatted("A=$A$A; ".repeat(40));
-    for (String edits : List.of(variables, script)) {
-      assertThat(check(edits)).anyMatch(line -> line.contains("UnsupportedPodSpec"));
-    }
+    assertThat(check(variables)).anyMatch(line -> line.contains("(the data directory)"));
   }
 
   @Test
@@ -92,7 +125,7 @@ final class PreflightRulesTest {
         /spec/tls/client = {source: Operator, clientAuth: None, extraDNSNames: [etcd]}
         """;
     assertThat(check(edits))
-        .anyMatch(line -> line.matches("rejected.*caSecretRef.*ClientEncryption.*"));
+        .anyMatch(line -> line.matches("rejected.*caSecretRef.*ClientImpact.*"));
   }
 
   @Test
@@ -109,7 +142,7 @@ final class PreflightRulesTest {
             "/config = {ETCD_CERT_FILE: /a, ETCD_KEY_FILE: /b}",
             "/old = {roots: %s, tls.crt: %s}".formatted(authority(old), leaf(old)),
             "/new = {ca.crt: %s, tls.crt: %s}".formatted(authority(old), leaf(old, hosts)),
-            "/demo-client-bundle/ca.crt = " + authority(old),
+            "/demo-client-bundle/client-ca.crt = " + authority(old),
             shown + leaf(old, hosts) + "\n");
     assertThat(source(correct).preflight().rejections()).isEmpty();
     assertThat(check(correct)).anyMatch(line -> line.contains("the name that they use"));
@@ -120,8 +153,6 @@ final class PreflightRulesTest {
             "caSecretRef",
             "/new/ca.crt = " + authority(other),
             "certSecretRef",
-            "/service/spec/clusterIP = 10.0.0.7\n/pod/spec/containers = [{args: ['10.0.0.7:2379']}]",
-            "(10.0.0.7)",
             "/old/roots = damaged",
             "caSecretRef",
             shown + leaf(old, "etcd"),
@@ -132,24 +163,18 @@ final class PreflightRulesTest {
             assertThat(source(correct + edit).preflight().rejections())
                 .singleElement()
                 .asString()
-                .contains(fault, "ClientEncryption"));
+                .contains(fault, "ClientImpact"));
 
-    String both = (authority(old) + authority(other)).replace("\"\"", "");
-    KeyPair middle = CertificateIssuer.newKeys();
-    String ofIntermediate =
-        new CertificateIssuer(new X500Principal("CN=clients"), middle.getPrivate())
-                .leaf(subject("CN=leaf", other), List.of())
-            + issuer(old).authority(subject("CN=clients", middle));
-    for (String edit :
-        List.of(
-            "/new/ca.crt = " + both,
-            "/demo-client-bundle/ca.crt = " + both,
-            "/old/tls.crt = " + YAML.asJson(ofIntermediate))) {
-      assertThat(source(correct + edit).preflight().rejections())
-          .singleElement()
-          .asString()
-          .contains("admit clients of a CA", "Authentication");
-    }
+    String separate =
+        correct
+            + "/old/tls.crt = %s\n/demo-client-bundle/client-ca.crt = %s\n/clients/ca.crt = %2$s\n"
+                .formatted(leaf(other), authority(other));
+    assertThat(source(separate).preflight().rejections()).hasSize(1);
+    assertThat(
+            source(separate + "/spec/tls/client/clientCASecretRef/name = clients")
+                .preflight()
+                .rejections())
+        .isEmpty();
   }
 
   @Test
@@ -162,7 +187,7 @@ final class PreflightRulesTest {
         /etcd/args = [--data-dir=/data/etcd, %s]
         """;
     assertThat(check(edits.formatted("--trusted-ca-file=/ca")))
-        .anyMatch(line -> line.matches("rejected.*common name.*Authentication.*"));
+        .anyMatch(line -> line.matches("rejected.*common name.*ClientImpact.*"));
     assertThat(check(edits.formatted("--client-cert-auth")))
         .noneMatch(line -> line.contains("common name"));
   }
@@ -186,32 +211,10 @@ final class PreflightRulesTest {
   }
 
   @Test
-  void configMapThatWasNotRead_isNamed() {
-    assertThat(check("/pod/spec/containers = [{envFrom: [{configMapRef: {name: late}}]}]"))
-        .anyMatch(line -> line.contains("ConfigMap late"));
-  }
-
-  @Test
-  void clientWithItsNamespaceInAVariable_isFound() {
-    for (String host : List.of("etcd-0.peers.$(NS).svc", "peers.${NS}", "peers.$NS.svc")) {
-      assertThat(check("/pod/spec/containers = [{args: ['http://" + host + ":2379']}]"))
-          .anyMatch(line -> line.contains("DirectClients"));
-    }
-    assertThat(check("/pod/spec/containers = [{args: ['http://etcd.$(NS).svc:2379']}]"))
-        .noneMatch(line -> line.contains("DirectClients"));
-  }
-
-  @Test
-  void commandThatWasNotUnderstood_isReported() {
-    assertThat(check("/etcd/command = [/start.sh]"))
-        .anyMatch(line -> line.contains("Not understood"));
-  }
-
-  @Test
   void hookThatOnlyEndsInASleep_isRejected() {
     for (String hook : List.of("sh, -c, '/leave;/bin/sleep 5'", "/leave.sh, -c, sleep 5")) {
       assertThat(check("/etcd/lifecycle/preStop/exec/command = [" + hook + "]"))
-          .anyMatch(line -> line.startsWith("damage") && line.contains("MemberRemoval"));
+          .anyMatch(line -> line.startsWith("damage") && line.contains("UncheckedSource"));
     }
   }
 
@@ -245,7 +248,7 @@ final class PreflightRulesTest {
   @Test
   void podThatHasLeftItsStatefulSet_isRejected() {
     assertThat(check("/pod/metadata/name = etcd-0"))
-        .anyMatch(line -> line.matches("rejected.*etcd-0.*UnverifiedSource.*"));
+        .anyMatch(line -> line.matches("rejected.*left the StatefulSet .etcd-0.*"));
   }
 
   @Test
@@ -266,49 +269,6 @@ final class PreflightRulesTest {
         /set/spec/template/spec/volumes = [{name: t, emptyDir: {}}]
         """;
     assertThat(check(edits)).anyMatch(line -> line.matches("damage.*delete the data.*"));
-  }
-
-  @Test
-  void configurationFileUnderAnotherMount_isNotRead() {
-    for (String path : List.of("conf/file", "/conf/./file", "/tmp/../conf/file", "conf")) {
-      String edits =
-          """
-          /config/file = 'data-dir: /data/etcd'
-          /etcd/args = [--config-file=/conf/file]
-          /etcd/volumeMounts = [{name: data, mountPath: /data}, {name: c, mountPath: /conf}, {name: t, mountPath: %s}]
-          /set/spec/template/spec/volumes = [{name: c, configMap: {name: config}}, {name: t, hostPath: {path: /a}}]
-          """
-              .formatted(path);
-      assertThat(check(edits)).anyMatch(line -> line.contains("Not read: etcd's configuration"));
-    }
-  }
-
-  @Test
-  void unknownWordsAfterABooleanFlag_mayBeSettings() {
-    for (String flag : List.of("peer-auto-tls", "peer-client-cert-auth", "enable-pprof")) {
-      assertThat(check("/etcd/command = [sh, -c, 'etcd --" + flag + " $(cat /more)']"))
-          .anyMatch(line -> line.contains("max-request-bytes is unknown"));
-    }
-  }
-
-  @Test
-  void flagInThePlaceOfAValue_isUnknown() {
-    assertThat(
-            check(
-                "/etcd/command = [sh, -c, 'A=; etcd --initial-cluster-token $A --data-dir=/data']"))
-        .anyMatch(line -> line.matches("damage.*UnsupportedPodSpec.*"));
-  }
-
-  @Test
-  void fieldWithAnUnderscore_isNoSetting() {
-    String edits =
-        """
-        /config/file = 'data_dir: /data/etcd'
-        /etcd/args = [--config-file=/conf/file]
-        /etcd/volumeMounts = [{name: data, mountPath: /data}, {name: c, mountPath: /conf}]
-        /set/spec/template/spec/volumes = [{name: c, configMap: {name: config}}]
-        """;
-    assertThat(check(edits)).anyMatch(line -> line.matches("damage.*UnsupportedPodSpec.*"));
   }
 
   @Test
@@ -334,32 +294,42 @@ final class PreflightRulesTest {
     String flag = "args: [--data-dir=/data]";
     for (String fields : List.of(flag, mount, mount + ", command: [sh, -c, 'rm -r /data; etcd']")) {
       assertThat(check(edits.formatted(fields)))
-          .anyMatch(line -> line.matches("rejected.*empty and unfenced.*UnsupportedPodSpec.*"));
+          .anyMatch(line -> line.matches("rejected.*/livez.*UncheckedSource.*"));
     }
     assertThat(check(edits.formatted(mount + ", " + flag)))
         .noneMatch(line -> line.startsWith("rejected"));
   }
 
   @Test
-  void clientOfAMemberThatTheEndpointsOmit_isFound() {
-    String edits =
-        """
-        /cutOver/statefulSetRef = null
-        /member = {metadata: {name: etcd-0, labels: {app: etcd}}, spec: {containers: [{name: etcd}]}}
-        /pod/spec/containers = [{args: ['http://etcd-2.peers:2379']}]
-        """;
-    assertThat(check(edits)).anyMatch(line -> line.contains("DirectClients"));
-    assertThat(check(edits.replace("etcd-2.peers", "default.etcd")))
-        .noneMatch(line -> line.contains("DirectClients"));
+  void acceptedRisks_releaseNoLeaseOfAMemberElsewhere() {
+    String all = "/cutOver/accept = " + List.of(CutOverRisk.values()) + "\n";
+    assertThat(source(all + "/set/spec/replicas = 1\n/voters = 3").preflight().rejections())
+        .singleElement()
+        .asString()
+        .contains("voters outside");
+    assertThat(source(all + "/set/spec/replicas = 0").stopped()).isTrue();
   }
 
   @Test
-  void scriptThatIsGuessedWrong_isRejected() {
-    assertThat(check("/etcd/command = [sh, -c, 'A=/tmp; export A=/data ETCD_DATA_DIR=$A; etcd']"))
-        .anyMatch(line -> line.matches("damage.*delete the data.*"));
+  void oneNode_needsConsent_onlyIfTheSourceSurvivesTheLossOfAny() {
+    String edits =
+        """
+        /nodes = [a, a, a]
+        /voters = 3
+        /set/spec/replicas = 3
+        /member = {metadata: {name: etcd-0, %1$s: a}}
+        /second = {metadata: {name: etcd-1, %1$s: b}}
+        /third = {metadata: {name: etcd-2, %1$s: NODE}}
+        """
+            .formatted(
+                "ownerReferences: [{uid: u}]}, spec: {containers: [{name: etcd, image: etcd, args: [--data-dir=/data], volumeMounts: [{name: data, mountPath: /data}]}], nodeName");
+    assertThat(source(edits.replace("NODE", "a")).preflight().rejections()).isEmpty();
+    assertThat(source(edits.replace("NODE", "c")).preflight().rejections())
+        .singleElement()
+        .asString()
+        .contains("SingleNode");
   }
 
-  /// Only a fence finds those.
   @Test
   void promotion_warnsOfOtherWriters() {
     assertThat(check("/cutOver/fence = None")).anyMatch(line -> line.contains("itself a standby"));
@@ -375,7 +345,7 @@ final class PreflightRulesTest {
   void kvorum_staysInItsClientService_unlikeEtcd() {
     assertThat(checkMember("")).noneMatch(line -> line.startsWith("rejected"));
     assertThat(checkMember("engine: Etcd, version: 3.6.18"))
-        .anyMatch(line -> line.contains("UnstableEndpoints"));
+        .anyMatch(line -> line.contains("may drop fenced Pods"));
   }
 
   @Test
@@ -383,8 +353,7 @@ final class PreflightRulesTest {
     assertThat(
             checkMember(
                 "config: {maxTxnOps: 500}, podTemplate: {spec: {containers: [{name: etcd-exporter, image: a}]}}"))
-        .anyMatch(line -> line.contains("max-txn-ops is 500"))
-        .anyMatch(line -> line.contains("(etcd-exporter)"));
+        .anyMatch(line -> line.contains("max-txn-ops is 500"));
   }
 
   /// The source is a member of a StoreCluster with this spec, behind a plain Service.
@@ -397,13 +366,6 @@ final class PreflightRulesTest {
         /pod/spec = %s
         """
             .formatted(YAML.asJson(Demo.pod(Demo.settings(spec)).getSpec())));
-  }
-
-  @Test
-  void scriptThatIsCutShort_isRejected() {
-    String script = "etcd --data-dir=/data; ".repeat(32) + "etcd --data-dir=/tmp";
-    assertThat(check("/etcd/command = [sh, -c, '" + script + "']"))
-        .anyMatch(line -> line.contains("UnsupportedPodSpec"));
   }
 
   @Test
@@ -420,38 +382,7 @@ final class PreflightRulesTest {
                 YAML.unmarshal("spec: {containers: [{envFrom: [" + sources + "]}]}", Pod.class));
     int variables = etcd.names().size();
     assertThat(variables).isLessThan(50_000);
-    assertThat(etcd.notes()).contains("Not read: the variables in the ConfigMap big");
-  }
-
-  @Test
-  void longScript_getsItsAnswer() {
-    String assignments =
-        IntStream.range(0, 50_000).mapToObj(i -> "A=" + i + ";").collect(Collectors.joining());
-    for (String script : List.of("true;" + assignments, "${".repeat(200_000))) {
-      var command = new StartCommand(Map.of(), _ -> Optional.empty(), new HashSet<>());
-      assertThat(command.settings(List.of("sh", "-c", script + "; etcd --name=a")))
-          .containsEntry("ETCD_NAME", "a");
-    }
-  }
-
-  @Test
-  void configMapThatIsNamedOften_isNotCopiedEachTime() {
-    var objects =
-        new SourceObjects(
-            "default",
-            null,
-            List.of(),
-            List.of(),
-            List.of(),
-            Map.of("big", Map.of("k", "x".repeat(100_000))));
-    Pod pod =
-        YAML.unmarshal(
-            "spec: {containers: [{env: [%s]}]}"
-                .formatted(
-                    "{name: A, valueFrom: {configMapKeyRef: {name: big, key: k}}},".repeat(50)),
-            Pod.class);
-    int characters = objects.text(pod, pod.getSpec().getContainers().getFirst()).length();
-    assertThat(characters).isLessThan(500_000);
+    assertThat(etcd.unread()).contains("the variables in the ConfigMap big");
   }
 
   @Test
@@ -538,7 +469,7 @@ final class PreflightRulesTest {
             Stream.of("service", "peers")
                 .map(name -> YAML.convertValue(all.get(name), Service.class))
                 .toList(),
-            Stream.of("pod", "member")
+            Stream.of("pod", "member", "second", "third")
                 .filter(all::has)
                 .map(name -> YAML.convertValue(all.get(name), Pod.class))
                 .toList(),

@@ -3,6 +3,7 @@ package io.kvorum.node.agent.migration;
 import io.kvorum.node.cli.command.Invocation;
 import io.kvorum.node.cli.command.SecondClusterFlags;
 import io.kvorum.node.client.ClientEndpoint;
+import io.kvorum.node.client.EndpointClient;
 import io.kvorum.node.client.Login;
 import io.kvorum.node.client.cluster.ClientChannels;
 import io.kvorum.node.client.cluster.ClientConfig;
@@ -64,6 +65,7 @@ public final class ImportSource {
   private final Map<ClientEndpoint, InetSocketAddress> addresses = new ConcurrentHashMap<>();
 
   private final BiFunction<String, Integer, InetSocketAddress> resolver;
+  private final DatabaseSizes sizes = new DatabaseSizes(this::clients);
   private Future<?> lookup = CompletableFuture.completedFuture("");
 
   public ImportSource(Invocation invocation) throws ClientFailure, IOException {
@@ -140,10 +142,9 @@ public final class ImportSource {
       throws StoreFailure {
     var unused = new ArrayList<SourceConnection>();
     var attempts = new ExecutorCompletionService<SourceConnection>(Thread::startVirtualThread);
-    endpoints()
-        .forEach(endpoint -> {
-          var connection =
-              new SourceConnection(channels.client("endpoint", endpoint).as(login), timeout, work);
+    clients()
+        .forEach(client -> {
+          var connection = new SourceConnection(client, timeout, work);
           unused.add(connection);
           var _ = attempts.submit(connection::open);
         });
@@ -155,7 +156,7 @@ public final class ImportSource {
         if (attempt.state() == Future.State.SUCCESS) {
           chosen = attempt.resultNow();
           if (clusterId == 0 || chosen.status().getHeader().getClusterId() == clusterId) {
-            chosen.reportVotersTo(this::learn);
+            chosen.reportVotersTo(this::learn, sizes::largest);
             break;
           }
         } else if (attempt.exceptionNow() instanceof StoreFailure failure) {
@@ -174,6 +175,10 @@ public final class ImportSource {
       throw combined(failures);
     }
     return chosen;
+  }
+
+  private List<EndpointClient> clients() {
+    return endpoints().map(each -> channels.client("endpoint", each).as(login)).toList();
   }
 
   private Stream<ClientEndpoint> endpoints() {

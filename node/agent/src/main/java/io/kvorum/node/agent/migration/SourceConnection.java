@@ -45,6 +45,7 @@ import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.standby.SourceStatus;
+import io.kvorum.node.standby.Phases;
 import io.kvorum.node.standby.StoreFailure;
 import io.kvorum.node.standby.StoreFailure.Kind;
 import io.kvorum.node.standby.StoreFailure.Side;
@@ -70,6 +71,7 @@ import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /// One member of the source. gRPC reconnects by itself, but the watch ends with its connection. So
@@ -85,6 +87,7 @@ final class SourceConnection implements Stores.Source {
   private final Path work;
   private StatusResponse status = StatusResponse.getDefaultInstance();
   private Consumer<List<Member>> votersListener = _ -> {};
+  private ToLongFunction<List<Member>> largestDatabase = _ -> 0;
   private volatile @Nullable WatchSpool spool;
 
   SourceConnection(EndpointClient client, Supplier<Duration> timeout, Path work) {
@@ -101,7 +104,8 @@ final class SourceConnection implements Stores.Source {
   }
 
   /// Each [#facts] reports the voters, because they change while a connection lasts.
-  void reportVotersTo(Consumer<List<Member>> listener) {
+  void reportVotersTo(Consumer<List<Member>> listener, ToLongFunction<List<Member>> sizes) {
+    largestDatabase = sizes;
     votersListener = listener;
   }
 
@@ -176,6 +180,9 @@ final class SourceConnection implements Stores.Source {
     votersListener.accept(voters);
     SourceStatus.Builder facts =
         SourceStatus.newBuilder().setVersion(oldestVersion()).setVoters(voters.size());
+    if (Phases.hasWeakFence(facts.getVersion())) {
+      facts.setDatabaseBytes(largestDatabase.applyAsLong(voters));
+    }
     call(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance())
         .getAlarmsList()
         .forEach(alarm -> facts.addAlarms(alarm.getMemberID()));

@@ -29,6 +29,7 @@ import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.Member;
 import io.kvorum.node.proto.etcd.MemberListResponse;
 import io.kvorum.node.proto.etcd.RangeResponse;
+import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.StatusResponse;
 import io.kvorum.node.standby.StoreFailure;
 import io.kvorum.testkit.Await;
@@ -40,6 +41,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -94,6 +96,35 @@ final class ImportSourceTest {
     downgradeTarget = target;
     try (SourceConnection connection = connect(source(addMember()))) {
       assertThat(connection.facts().getVersion()).isEqualTo(expected);
+    }
+  }
+
+  @Test
+  void databaseSize_isThatOfTheLargestVoter_onceEachHasAnswered() throws Exception {
+    var urls = new ArrayList<String>();
+    for (long size : List.of(10L, 30L, 20L)) {
+      status =
+          StatusResponse.newBuilder()
+              .setHeader(ResponseHeader.newBuilder().setMemberId(urls.size() + 1L))
+              .setVersion("3.5.1")
+              .setDbSize(size)
+              .build();
+      urls.add(addMember());
+    }
+    try (SourceConnection connection = connect(source(String.join(",", urls)))) {
+      Await.until("all have answered", BOUND, () -> databaseBytes(connection) == 30);
+    }
+    servers.get(1).shutdownNow().awaitTermination();
+    try (SourceConnection connection = connect(source(String.join(",", urls)))) {
+      assertThat(databaseBytes(connection)).isZero();
+    }
+  }
+
+  private static long databaseBytes(SourceConnection connection) {
+    try {
+      return connection.facts().getDatabaseBytes();
+    } catch (StoreFailure e) {
+      throw new AssertionError(e);
     }
   }
 
@@ -242,11 +273,12 @@ final class ImportSourceTest {
 
   /// Starts a fake member, and returns its URL.
   private String addMember() throws IOException {
+    StatusResponse own = status;
     var registry =
         new HandlerRegistry() {
           @Override
           public ServerMethodDefinition<?, ?> lookupMethod(String name, @Nullable String host) {
-            return methods()
+            return methods(own)
                 .filter(each -> each.getMethodDescriptor().getFullMethodName().equals(name))
                 .findFirst()
                 .orElseThrow();
@@ -260,13 +292,13 @@ final class ImportSourceTest {
     return url;
   }
 
-  private Stream<ServerMethodDefinition<?, ?>> methods() {
+  private Stream<ServerMethodDefinition<?, ?>> methods(StatusResponse own) {
     return Stream.of(
         ServerMethodDefinition.create(
             MaintenanceGrpc.getSnapshotMethod(),
             ServerCalls.asyncServerStreamingCall((_, _) -> snapshotBegan.countDown())),
         method(KVGrpc.getRangeMethod(), _ -> !needsLogin, RangeResponse.getDefaultInstance()),
-        method(MaintenanceGrpc.getStatusMethod(), _ -> true, status),
+        method(MaintenanceGrpc.getStatusMethod(), _ -> true, own),
         method(
             MaintenanceGrpc.getDowngradeMethod(),
             request -> request.getVersion().equals(downgradeTarget),
