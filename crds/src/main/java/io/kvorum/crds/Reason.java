@@ -97,14 +97,11 @@ public enum Reason implements ApiName {
   // A standby.
   CATCHING_UP,
   SOURCE_UNAVAILABLE,
-  SOURCE_REJECTED,
   SOURCE_CHANGED,
-  SOURCE_COMPACTED,
   TARGET_REJECTED,
   AGENT_UNAVAILABLE,
   DRAINING,
   SPLIT_BRAIN,
-  IMPORT_REMOVED,
   STANDBY,
 
   // StoreOperations.
@@ -114,7 +111,6 @@ public enum Reason implements ApiName {
   TIMED_OUT,
   CANCELLED,
   SUPERSEDED,
-  NOT_A_STANDBY,
   SOURCE_NOT_LOST,
   PREFLIGHT_WARNING,
   ROLLED_BACK,

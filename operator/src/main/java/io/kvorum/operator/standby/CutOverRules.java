@@ -129,7 +129,7 @@ final class CutOverRules {
           "the standby's record cannot be read; a fence stays until the cluster has a quorum again");
     }
     if (s.importStage() == ImportStage.OPEN && s.origin().recovery() == null) {
-      return failed(Reason.NOT_A_STANDBY, "the cluster is not a standby");
+      return failed(Reason.REQUEST_REJECTED, "the cluster is not a standby");
     }
     return interruption()
         .map(why -> failed(why.reason(), why.message()))
@@ -167,7 +167,7 @@ final class CutOverRules {
     }
     return Optional.of(
             new Finding(
-                Reason.IMPORT_REMOVED,
+                Reason.SOURCE_UNAVAILABLE,
                 "the cluster has no spec.bootstrap.importFrom, so no agent can reach the source"))
         .filter(_ ->
             s.importStage() == ImportStage.STANDBY && !s.standby().imports() && !needsNoAgent());
@@ -389,7 +389,7 @@ final class CutOverRules {
   private Verdict failed(Next.Failed failed, StandbyRecord record) {
     Reason reason =
         switch (failed.failure()) {
-          case NOT_A_STANDBY -> Reason.NOT_A_STANDBY;
+          case NOT_A_STANDBY -> Reason.REQUEST_REJECTED;
           case SUPERSEDED -> Reason.SUPERSEDED;
           case NOT_FOLLOWING -> StandbyHealthRules.finding(record).reason();
           case ROLLED_BACK -> Reason.ROLLED_BACK;

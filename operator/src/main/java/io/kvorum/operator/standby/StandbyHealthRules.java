@@ -38,7 +38,7 @@ public final class StandbyHealthRules {
     if (!s.standby().imports()) {
       return Optional.of(
           new Finding(
-              Reason.IMPORT_REMOVED,
+              Reason.SOURCE_UNAVAILABLE,
               "spec.bootstrap.importFrom was removed before the cut-over; put it back"));
     }
     return AgentPodRules.obstacle(s)
@@ -70,8 +70,7 @@ public final class StandbyHealthRules {
           new Finding(
               Reason.CATCHING_UP,
               "the standby is being compared with its source" + CoordinatorRules.progress(record));
-      case SOURCE_UNAVAILABLE -> new Finding(Reason.SOURCE_UNAVAILABLE, check);
-      case SOURCE_REJECTED -> new Finding(Reason.SOURCE_REJECTED, check);
+      case SOURCE_UNAVAILABLE, SOURCE_REJECTED -> new Finding(Reason.SOURCE_UNAVAILABLE, check);
       case WRONG_SOURCE -> new Finding(Reason.SOURCE_CHANGED, check);
       case DIVERGED ->
           new Finding(
@@ -79,7 +78,7 @@ public final class StandbyHealthRules {
               message + "; if the source has the right data, use a Restore with reimport");
       case SOURCE_COMPACTED ->
           new Finding(
-              Reason.SOURCE_COMPACTED,
+              Reason.CATCHING_UP,
               message + "; the import starts over, up to three times in six hours");
       case TARGET_REJECTED ->
           new Finding(

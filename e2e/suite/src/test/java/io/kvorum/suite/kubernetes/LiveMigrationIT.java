@@ -123,7 +123,9 @@ final class LiveMigrationIT {
               Kubernetes.mustSucceed(
                   etcdctl(address, "get", "leader/", "--prefix", "--user=late:second")))
           .contains(lock.output().strip());
-      assertThat(trial.operate("again", cutOver("fence: Alarm"))).startsWith("Failed NotAStandby");
+      assertThat(trial.operate("again", cutOver("fence: Alarm")))
+          .startsWith("Failed RequestRejected")
+          .contains("takes writes already");
     }
   }
 

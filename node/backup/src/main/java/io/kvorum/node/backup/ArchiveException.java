@@ -29,7 +29,6 @@ public final class ArchiveException extends RuntimeException {
     DATA_DIR_NOT_EMPTY("DataDirNotEmpty"),
     NO_DATA("NoData"),
     SOURCE_UNAVAILABLE("SourceUnavailable"),
-    SOURCE_REJECTED("SourceRejected"),
     INVALID_ARGUMENT("InvalidArgument"),
     INTERNAL("Internal");
 

@@ -430,13 +430,9 @@ sealed interface RestoreSource extends AutoCloseable {
                 .download(file, run.flags().count("max-bytes"), percent);
       } catch (StoreFailure e) {
         throw new ArchiveException(
-            e.kind() == StoreFailure.Kind.REJECTED
-                ? Reason.SOURCE_REJECTED
-                : Reason.SOURCE_UNAVAILABLE,
-            e.text(),
-            e);
+            Reason.SOURCE_UNAVAILABLE, e.text(), e.kind() != StoreFailure.Kind.REJECTED);
       } catch (ClientFailure e) {
-        throw new ArchiveException(Reason.SOURCE_REJECTED, e.text(), e);
+        throw new ArchiveException(Reason.SOURCE_UNAVAILABLE, e.text(), false);
       } catch (IOException e) {
         throw ArchiveException.of(file, e);
       }
