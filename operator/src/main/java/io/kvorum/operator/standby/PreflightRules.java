@@ -79,9 +79,8 @@ final class PreflightRules {
   }
 
   private static List<String> hosts(ClusterSettings settings, SourceObjects objects) {
-    return Stream.ofNullable(settings.importFrom())
-        .map(BootstrapSpec.Import::endpoints)
-        .flatMap(List::stream)
+    BootstrapSpec.Import from = settings.importFrom();
+    return (from == null ? Stream.<String>empty() : from.endpoints().stream())
         .map(url -> objects.resolve(url.replaceAll("^\\w+://\\[?|]?:\\d+$", "")))
         .toList();
   }
