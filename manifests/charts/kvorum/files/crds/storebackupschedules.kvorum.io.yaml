@@ -327,6 +327,13 @@ spec:
                 default: false
                 description: If true, no backup starts. One that is running finishes.
                 type: boolean
+              purpose:
+                description: With Drill, this cluster's backups are restored only
+                  by name, and the schedule is never Forked. Unset, it is Production.
+                enum:
+                - Production
+                - Drill
+                type: string
               retention:
                 default:
                   keepLast: 3

@@ -34,7 +34,6 @@ template:
       - "--writer=CLUSTER-UID"
       - "--hold-bytes=0"
       - "--site=here/test/demo"
-      - "--witnesses="
       - "--result-file=/dev/termination-log"
       command:
       - "ctl"

@@ -64,6 +64,9 @@ public record StoreBackupScheduleSpec(
     @JsonPropertyDescription(
             "Gives up other timelines in the destination for this cluster's. The condition Ready names the values.")
         @Nullable Supersede supersede,
+    @JsonPropertyDescription(
+            "With Drill, this cluster's backups are restored only by name, and the schedule is never Forked. Unset, it is Production.")
+        @Nullable Purpose purpose,
     @Default("Retain")
         @JsonPropertyDescription(
             "What becomes of the backups of status.lastBackup.timeline when the schedule is deleted.")
@@ -80,6 +83,12 @@ public record StoreBackupScheduleSpec(
   public enum ExistingBackups implements ApiName {
     REJECT,
     ADOPT
+  }
+
+  /// What the cluster is for.
+  public enum Purpose implements ApiName {
+    PRODUCTION,
+    DRILL
   }
 
   /// Whether a type of backup is made.

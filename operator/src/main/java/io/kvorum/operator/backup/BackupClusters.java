@@ -4,12 +4,10 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.crds.MetadataSpec;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.operator.jobs.CtlJob;
-import io.kvorum.operator.jobs.Witnesses;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.operator.store.SeenRevisions;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
@@ -59,21 +57,9 @@ public final class BackupClusters {
         settings.inheritedMetadata());
   }
 
-  /// Adds what tells a cluster from a drill and from old volumes to a backup that starts now.
-  void addEvidence(CtlJob job, String namespace, String name) {
+  /// Adds the site, which tells a cluster from its drills.
+  void addSite(CtlJob job, String namespace, String name) {
     kubernetesId.get().ifPresent(id -> job.flag("site", id + "/" + namespace + "/" + name));
-    Witnesses.addTo(job, client, namespace, name);
-  }
-
-  /// The witnesses to remember. A member that has not replied may have a stale status and Pod.
-  Optional<List<String>> confirmedWitnesses(Naming naming, BackupSource source) {
-    return Optional.of(source.members())
-        .filter(members ->
-            members.stream()
-                .allMatch(each ->
-                    revisions.highest(source.clusterId(), List.of(naming.host(each))).isPresent()))
-        .map(_ -> Witnesses.of(client, naming.namespace(), naming.cluster()))
-        .filter(witnesses -> !witnesses.isEmpty());
   }
 
   /// Backups can be deleted after their cluster. That Job gets the image of the operator's version.

@@ -52,6 +52,7 @@ final class BackupJobs {
           each.spec().existingBackups() == StoreBackupScheduleSpec.ExistingBackups.ADOPT
               ? true
               : null);
+      job.flag("drill", each.spec().purpose() == StoreBackupScheduleSpec.Purpose.DRILL);
       each.retention().forEach(job::flag);
       StoreBackupScheduleSpec.Supersede supersede = each.spec().supersede();
       if (supersede != null) {

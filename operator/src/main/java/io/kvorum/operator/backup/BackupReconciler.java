@@ -26,7 +26,6 @@ import io.kvorum.operator.jobs.CtlJob;
 import io.kvorum.operator.jobs.JobProgress;
 import io.kvorum.operator.jobs.JobState;
 import io.kvorum.operator.jobs.Jobs;
-import io.kvorum.operator.jobs.Witnesses;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.kubernetes.EventRecorder;
 import io.kvorum.operator.kubernetes.KubernetesClients;
@@ -146,11 +145,7 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
     BackupClusters.Found cluster = cluster(backup);
     Optional<StoreBackupSchedule> schedule = schedule(backup);
     boolean orphaned = owner(backup).isPresent() && schedule.isEmpty();
-    boolean outdated =
-        state instanceof JobState.Waiting
-            && (Witnesses.haveEnded(
-                    client, backup.getMetadata().getNamespace(), BackupRules.cluster(backup), name)
-                || jobs.awaitsDefaultClaim(name, now));
+    boolean outdated = state instanceof JobState.Waiting && jobs.awaitsDefaultClaim(name, now);
     CtlJob command =
         cluster
             .commands()
@@ -192,8 +187,7 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
     if (step instanceof BackupStep.Stop) {
       new Jobs(client, backup).delete(name);
     } else if (step instanceof BackupStep.Start) {
-      clusters.addEvidence(
-          command, backup.getMetadata().getNamespace(), BackupRules.cluster(backup));
+      clusters.addSite(command, backup.getMetadata().getNamespace(), BackupRules.cluster(backup));
       if (BackupRules.mayCopyStore(backup, schedule(backup))
           && !BackupRules.isLateForClaim(backup, facts.now())) {
         command.maybeClaimWorkVolume(client);

@@ -36,8 +36,7 @@ final class BackupRules {
   /// What a StoreBackup finds around it.
   ///
   /// @param orphaned whether its schedule is gone
-  /// @param outdated whether the cluster may have got old volumes while the Job waited, or the Job
-  ///   has waited for [Jobs#CLAIM_LIMIT]
+  /// @param outdated whether the Job has waited for [Jobs#CLAIM_LIMIT]
   /// @param ahead the StoreBackup that it has to wait for
   /// @param rejection why the operator's limits or Kubernetes reject the Job
   record Facts(

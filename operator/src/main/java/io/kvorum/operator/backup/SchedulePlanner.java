@@ -113,7 +113,6 @@ public final class SchedulePlanner {
         ArchiveCoverage.empty("", settings.location()),
         Map.of(BackupType.FULL, lastRun, BackupType.DELTA, lastRun, BackupType.VERIFIED, lastRun),
         observed.runs().isEmpty() ? null : now,
-        null,
         null);
   }
 
@@ -138,7 +137,7 @@ public final class SchedulePlanner {
       current = new Current(freeName(type), type, now, coverage.clusterId(), coverage.location());
     }
     return new ScheduleDecision(
-        new ScheduleState(settings.generation(), coverage, lastRuns, fullDueSince, current, null),
+        new ScheduleState(settings.generation(), coverage, lastRuns, fullDueSince, current),
         due,
         Optional.ofNullable(current).filter(run -> observed.run(run.name()).isEmpty()),
         surplus(),
@@ -166,7 +165,8 @@ public final class SchedulePlanner {
                     Objects.requireNonNullElse(newest.time(), now))
                 .allMatch(time -> time.plus(REVISION_LAG).isBefore(now));
     // Only a backup takes a person's choice to the destination.
-    return wentBack || (edited && (newest.fork() != null || settings.spec().supersede() != null));
+    boolean hasChoice = settings.spec().supersede() != null || settings.spec().purpose() != null;
+    return wentBack || (edited && (newest.fork() != null || hasChoice));
   }
 
   /// Backups of another cluster ID, or in another place, do not cover this cluster.

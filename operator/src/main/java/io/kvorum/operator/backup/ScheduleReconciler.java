@@ -39,7 +39,6 @@ import io.kvorum.operator.kubernetes.Pages;
 import io.kvorum.operator.kubernetes.SavedStatus;
 import io.kvorum.operator.kubernetes.StoreStates;
 import io.kvorum.operator.kubernetes.TrimmingStore;
-import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.workarounds.Recreations;
 import java.net.HttpURLConnection;
@@ -176,12 +175,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
     StoreBackupScheduleStatus before = schedule.getStatus();
     Optional<ScheduleState> memory = ScheduleState.of(state, schedule);
     ScheduleDecision decision = SchedulePlanner.next(settings, memory, observed);
-    var naming = new Naming(settings.cluster(), schedule.getMetadata().getNamespace());
-    Optional<List<String>> witnesses =
-        clusters
-            .confirmedWitnesses(naming, observed.source())
-            .or(() -> memory.map(ScheduleState::witnesses));
-    ScheduleState next = decision.memory().seenBy(witnesses.orElse(null));
+    ScheduleState next = decision.memory();
     StoreState written = state;
     if (state == null
         || !memory.equals(Optional.of(next))

@@ -8,7 +8,6 @@ import io.kvorum.operator.kubernetes.StoreStates;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.EnumMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -20,14 +19,12 @@ import org.jspecify.annotations.Nullable;
 /// @param generation the spec that the retries count for
 /// @param fullDueSince since when a full backup is needed, whatever the schedule says
 /// @param current the run that has not been counted yet
-/// @param witnesses the last that were seen; `Witnesses` reads them
 public record ScheduleState(
     long generation,
     ArchiveCoverage coverage,
     Map<BackupType, LastRun> lastRuns,
     @Nullable Instant fullDueSince,
-    @Nullable Current current,
-    @Nullable List<String> witnesses) {
+    @Nullable Current current) {
 
   /// The history of one type of run.
   ///
@@ -54,10 +51,6 @@ public record ScheduleState(
   public ScheduleState {
     Objects.requireNonNull(coverage);
     lastRuns = Collections.unmodifiableMap(new EnumMap<>(lastRuns));
-  }
-
-  ScheduleState seenBy(@Nullable List<String> present) {
-    return new ScheduleState(generation, coverage, lastRuns, fullDueSince, current, present);
   }
 
   LastRun lastRun(BackupType type) {

@@ -28,6 +28,7 @@ public enum JobFields {
           new Advice(
               "--supersede=(\\S+) --supersede-by=([\\w-]+)",
               "the schedule's spec.supersede to {timelines: [$1], by: $2}"),
+          new Advice("say so( there)? \\(--drill\\)", "set the schedule's spec.purpose to Drill$1"),
           new Advice("--hold-bytes", "spec.deltas.maxHeldHistory of the schedule"),
           new Advice(" but --skip-hash-check=false", ""),
           new Advice("^--endpoints names", "the Job has reached"),

@@ -18,7 +18,6 @@ import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreOperationSpec;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.operator.jobs.CtlJob;
-import io.kvorum.operator.jobs.Witnesses;
 import io.kvorum.operator.kubernetes.Pages;
 import io.kvorum.operator.kubernetes.SavedStatus;
 import io.kvorum.operator.kubernetes.StoreStates;
@@ -291,7 +290,7 @@ public final class VolumeJobs {
         && asked.at() != null
         && !step.survivor().isEmpty()) {
       job.connect(List.of(step.survivor()));
-      Witnesses.addTo(job, client, namespace, settings.naming().cluster());
+
       job.flag("save-first", settings.runsEtcd() ? "full" : "delta");
       job.flag("owner", CtlJob.owner(schedule.get().getMetadata()));
     }

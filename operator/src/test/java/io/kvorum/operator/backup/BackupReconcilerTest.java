@@ -4,12 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.ContainerStateBuilder;
 import io.fabric8.kubernetes.api.model.Event;
-import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.batch.v1.JobBuilder;
 import io.fabric8.kubernetes.client.dsl.Resource;
-import io.fabric8.kubernetes.client.dsl.base.PatchContext;
-import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StoreBackup;
@@ -213,60 +210,6 @@ final class BackupReconcilerTest {
     world.backup("once", backup + " " + BUCKET);
     world.reconcile();
     return world.workVolume();
-  }
-
-  @Test
-  void witnesses_areTheSpanOfAvailability_andTheProcessesOfHealthyMembers() {
-    world
-        .client
-        .resource(world.cluster(""))
-        .patch(
-            PatchContext.of(PatchType.JSON),
-            """
-            [{"op": "add", "path": "/status/conditions", "value": [{"type": "Available", "status": "True",
-              "reason": "AsExpected", "message": "", "lastTransitionTime": "2027-01-01T00:00:00Z"}]}]
-            """);
-    List.of(1, 3).forEach(world::restart);
-    world.backup("once", BUCKET);
-    world.reconcile();
-
-    assertThat(world.arguments())
-        .anyMatch(flag -> flag.matches("--witnessed-at=\\d{13}"))
-        .anyMatch(flag -> flag.matches("--witnesses=[^,]+@2027-01-01T00:00:00Z,[^,]+@t1"));
-  }
-
-  @Test
-  void witnesses_omitAPodOnALostNode_thoughAStaleStatusCallsItHealthy() {
-    world.cluster("");
-    world.restart(1);
-    String lost =
-        """
-        metadata: {name: demo-2}
-        status:
-          conditions: [{type: Ready, status: "False"}]
-          containerStatuses: [{name: store, ready: true, state: {running: {startedAt: t2}}}]
-        """;
-    world.client.resource(Serialization.unmarshal(lost, Pod.class)).create();
-    world.backup("once", BUCKET);
-    world.reconcile();
-
-    assertThat(world.witnesses()).singleElement().asString().endsWith("@t1");
-  }
-
-  @Test
-  void witnesses_ofAPendingJob_areRenewedOnceAllHaveEnded() {
-    world.cluster("");
-    List.of(1, 2).forEach(world::restart);
-    world.backup("once", BUCKET);
-    world.reconcile();
-    List<String> first = world.witnesses();
-
-    world.restart(1);
-    world.reconcile();
-    assertThat(world.witnesses()).isEqualTo(first);
-    world.restart(2);
-    world.reconcile();
-    assertThat(world.witnesses()).hasSize(2).doesNotContainAnyElementsOf(first);
   }
 
   @Test

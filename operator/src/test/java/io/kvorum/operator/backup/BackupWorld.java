@@ -7,7 +7,6 @@ import io.fabric8.kubernetes.api.model.ContainerState;
 import io.fabric8.kubernetes.api.model.ContainerStateBuilder;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.HasMetadata;
-import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.fabric8.kubernetes.api.model.PodStatus;
 import io.fabric8.kubernetes.api.model.PodStatusBuilder;
@@ -135,23 +134,6 @@ final class BackupWorld implements AutoCloseable {
                 + claim.getStorageClassName())
         .findFirst()
         .orElse("emptyDir");
-  }
-
-  /// Gives a member a new Pod, which the operator has not reached yet.
-  void restart(int member) {
-    client.pods().withName("demo-" + member).delete();
-    create(
-        Pod.class,
-        "metadata: {name: demo-%d}\nstatus: {containerStatuses: [{name: store, state: {running: {startedAt: t%d}}}]}"
-            .formatted(member, member));
-  }
-
-  /// The witnesses of the only Job.
-  List<String> witnesses() {
-    return arguments().stream()
-        .filter(flag -> flag.startsWith("--witnesses="))
-        .flatMap(flag -> Stream.of(flag.split("[=,]", -1)).skip(1))
-        .toList();
   }
 
   StoreBackup backup(String name, String spec) {

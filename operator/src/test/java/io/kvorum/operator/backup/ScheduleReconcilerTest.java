@@ -90,30 +90,12 @@ final class ScheduleReconcilerTest {
             words -> assertThat(docs).contains("| `%s` | %s |".formatted(words[2], words[3])));
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"in turn", "at once", "unreached"})
-  void witnesses_outlastOnlyARollingRestart(String how) {
-    for (int member : List.of(1, 2)) {
-      world.restart(member);
-      if (member == 1 || !how.equals("unreached")) {
-        world.revisions.note("demo-" + member + ".demo-peer.test.svc", "c1", 7);
-      }
-    }
-    world.schedule("nightly", UNVERIFIED);
-    world.reconcile();
-    List<String> first = world.witnesses();
-    world.end(0, BackupWorld.RESULT);
-
-    world.restart(1);
-    if (!how.equals("at once")) {
-      world.reconcile();
-    }
-    world.restart(2);
-    world.backup("once", BUCKET);
+  @Test
+  void purpose_isPassedToEachRun() {
+    world.schedule("nightly", UNVERIFIED + ", purpose: Drill");
     world.reconcile();
 
-    assertThat(world.witnesses().stream().anyMatch(first::contains))
-        .isEqualTo(how.equals("in turn"));
+    assertThat(world.arguments()).contains("--drill=true");
   }
 
   @Test

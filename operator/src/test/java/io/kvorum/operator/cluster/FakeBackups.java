@@ -125,6 +125,7 @@ final class FakeBackups {
       case 0, 1 -> copy.write();
       case 2 -> copy.replace(bucket.oldest(copy));
       case 3, 4 -> copies.remove(copy);
+      case 5 -> copy.isDeclaredDrill = !copy.isDeclaredDrill;
       default -> {}
     }
     var _ = bucket.save(copy, random.nextBoolean(), world.now, random.nextInt(12));

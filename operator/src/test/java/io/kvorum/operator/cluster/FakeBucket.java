@@ -2,10 +2,11 @@ package io.kvorum.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.backup.catalog.Ancestor;
 import io.kvorum.node.backup.catalog.Ancestry;
 import io.kvorum.node.backup.catalog.ArchiveWriter;
 import io.kvorum.node.backup.catalog.BackupName;
+import io.kvorum.node.backup.catalog.Branches;
+import io.kvorum.node.backup.catalog.Parents;
 import io.kvorum.node.backup.catalog.Timeline;
 import io.kvorum.node.backup.retention.AncestorRetention;
 import io.kvorum.node.backup.retention.RetentionPlan;
@@ -22,14 +23,15 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /// A destination that several Kubernetes share. It follows the real rules of ancestry and
 /// retention, and knows which writes each backup truly holds.
 ///
 /// Invariants: a cluster deletes only its own backups and those that a person gave up for it; the
-/// newest holds every saved write that no person gave up; a cluster that is not the newest is told;
-/// the newest has no write of a drill.
+/// newest holds every saved write that no person gave up, except those of a drill that is declared
+/// or outlived; a cluster that is not the newest is told; the newest has no write of a drill.
 final class FakeBucket {
   static final String OWNER = "default/nightly";
   static final int NO_CRASH = Integer.MAX_VALUE;
@@ -64,6 +66,7 @@ final class FakeBucket {
 
     Data data = Data.EMPTY;
     Duration skew = Duration.ZERO;
+    boolean isDeclaredDrill;
     String timeline = "";
     List<String> forks = List.of();
     private List<String> superseded = List.of();
@@ -119,6 +122,9 @@ final class FakeBucket {
   /// Retention leaves the last sequence number of a timeline.
   private final Map<String, Long> sequences = new HashMap<>();
 
+  /// The true order of the timelines' last backups.
+  private final Map<String, Integer> lastUploads = new HashMap<>();
+
   private final Set<Bug> bugs = EnumSet.noneOf(Bug.class);
   private final BitSet waived = new BitSet();
   final List<FakeBackups> sites = new ArrayList<>();
@@ -169,39 +175,44 @@ final class FakeBucket {
         new ArchiveWriter(
             cluster.uid,
             bugs.contains(Bug.SITE_IS_IGNORED) ? "any" : cluster.site,
-            List.of(),
-            Instant.MAX,
+            ArchiveWriter.Purpose.UNSTATED,
             cluster.ancestors,
             cluster.superseded,
             cluster.supersededBy);
     Ancestry before = ancestry();
     Timeline current = before.current(cluster.id, writer);
-    Timeline own =
-        trustsTheId || cluster.data.has(newest(current))
+    Predicate<Timeline> isContinued = other -> trustsTheId || cluster.data.has(newest(other));
+    var parents = new Parents(before, writer, isContinued, now.plus(cluster.skew));
+    Timeline chosen =
+        isContinued.test(current) && !parents.areOutdated(current)
             ? current
             : before.next(cluster.id, writer);
+    var own =
+        new Timeline(
+            chosen.clusterId(),
+            chosen.number(),
+            chosen.writer(),
+            chosen.site(),
+            chosen.backups(),
+            Stream.concat(chosen.ancestors().stream(), parents.missing(chosen).stream()).toList(),
+            cluster.isDeclaredDrill,
+            false,
+            chosen.branches());
     timelines.put(own.id(), own);
-    if (calls < 2) {
-      return false;
-    }
     if (own.id().equals(cluster.supersededBy)) {
       before
           .saved()
-          .filter(each -> !each.equals(own) && cluster.superseded.contains(each.end()))
+          .filter(each -> !each.equals(chosen) && cluster.superseded.contains(each.end()))
           .forEach(cluster::giveUp);
     }
-    List<Ancestor> ancestors =
-        before.ancestors(
-            own,
-            writer,
-            other -> own.backups().isEmpty() && (trustsTheId || cluster.data.has(newest(other))),
-            now.plus(cluster.skew));
+    if (calls < 2) {
+      return false;
+    }
     var backups = new ArrayList<>(own.backups());
-    if (full || cluster.data.revision() != own.revision() || before.needsBackup(own, ancestors)) {
+    if (full || cluster.data.revision() != own.revision() || ancestry().needsBackup(own)) {
       backups.add(upload(cluster, own, full || backups.isEmpty(), now));
     }
-    var saved =
-        new Timeline(own.clusterId(), own.number(), own.writer(), own.site(), backups, ancestors);
+    Timeline saved = with(own, backups, ancestry().branches(own));
     timelines.put(saved.id(), saved);
     assertThat(cluster.data.has(newest(own)))
         .as("a fork is taken for the future of %s", own.id())
@@ -211,7 +222,8 @@ final class FakeBucket {
     cluster.forks = ancestry().forks(saved).stream().map(Timeline::id).toList();
     List<Timeline> candidates = checkedCandidates();
     assertThat(
-            !cluster.forks.isEmpty()
+            cluster.isDeclaredDrill
+                || !cluster.forks.isEmpty()
                 || candidates.stream().anyMatch(each -> each.id().equals(saved.id())))
         .as("%s is a candidate, or is told of a fork", saved.id())
         .isTrue();
@@ -239,7 +251,7 @@ final class FakeBucket {
     List<String> kept =
         Stream.concat(
                 production.superseded.stream().map(end -> end.split("/", -1)[0]),
-                own.ancestors().stream().map(Ancestor::timeline))
+                ancestry().earlier(own).stream())
             .toList();
     timelines.keySet().removeIf(id -> !id.equals(own.id()) && !kept.contains(id));
     assertThat(save(production, false, Instant.EPOCH, NO_CRASH)).isTrue();
@@ -269,6 +281,7 @@ final class FakeBucket {
             0,
             BackupName.tag(cluster.owner),
             newId());
+    lastUploads.put(own.id(), serial++);
     truth.put(name, new Data(cluster.data.writes(), revision, now));
     return name;
   }
@@ -299,22 +312,30 @@ final class FakeBucket {
         .as("%s deletes a backup of another cluster, %s", cluster.id, id)
         .isTrue();
     List<BackupName> left = from.backups().stream().filter(each -> !each.equals(name)).toList();
-    timelines.put(
-        id,
-        new Timeline(
-            from.clusterId(),
-            from.number(),
-            from.writer(),
-            from.site(),
-            left,
-            left.isEmpty() ? List.of() : from.ancestors()));
+    timelines.put(id, with(from, left, left.isEmpty() ? Branches.NONE : from.branches()));
+  }
+
+  private static Timeline with(Timeline from, List<BackupName> backups, Branches branches) {
+    return new Timeline(
+        from.clusterId(),
+        from.number(),
+        from.writer(),
+        from.site(),
+        backups,
+        from.ancestors(),
+        from.isDrill(),
+        false,
+        branches);
   }
 
   private List<Timeline> checkedCandidates() {
     Ancestry ancestry = ancestry();
     List<Timeline> candidates = ancestry.candidates();
     var hidden = new BitSet();
-    ancestry.saved().forEach(each -> hidden.or(newest(each).writes()));
+    ancestry
+        .saved()
+        .filter(each -> !each.isDrill() && !isOutlivedDrill(each))
+        .forEach(each -> hidden.or(newest(each).writes()));
     candidates.forEach(each -> hidden.andNot(newest(each).writes()));
     hidden.andNot(waived);
     assertThat(hidden.isEmpty())
@@ -324,6 +345,15 @@ final class FakeBucket {
       checkIsProductions(candidates.getFirst());
     }
     return candidates;
+  }
+
+  /// Whether a timeline is not production's, and one at another site has been saved after it.
+  private boolean isOutlivedDrill(Timeline drill) {
+    return !drill.site().equals(sites.getFirst().cluster().site)
+        && timelines.values().stream()
+            .filter(other -> !other.site().equals(drill.site()))
+            .anyMatch(other ->
+                lastUploads.getOrDefault(other.id(), 0) > lastUploads.getOrDefault(drill.id(), 0));
   }
 
   private void checkIsProductions(Timeline newest) {

@@ -128,8 +128,7 @@ final class StoreStatesTest {
                 BackupType.VERIFIED,
                 new ScheduleState.LastRun(TIME, new ScheduleState.Failure(2, TIME, FAILURE))),
             TIME,
-            new ScheduleState.Current("run", BackupType.DELTA, TIME, "c1", "s3://safe"),
-            List.of("p")));
+            new ScheduleState.Current("run", BackupType.DELTA, TIME, "c1", "s3://safe")));
   }
 
   @Test

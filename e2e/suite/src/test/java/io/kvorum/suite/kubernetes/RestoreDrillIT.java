@@ -42,7 +42,7 @@ final class RestoreDrillIT {
   }
 
   @Test
-  void drills_leaveProductionsBackups_andAPersonResolvesTheFork(@TempDir Path directory)
+  void drills_leaveProductionsBackups_andAPersonConfirmsAMove(@TempDir Path directory)
       throws IOException {
     assertThat(blocks).hasSize(4);
     try (S3Server s3 = new S3Server(directory)) {
@@ -63,19 +63,28 @@ final class RestoreDrillIT {
           .contains("AmbiguousCluster", production, drill);
       kubernetes.kubectl("delete", "kvc/early");
 
-      assertThat(run(blocks.get(2))).isNotEmpty();
-      write(trial);
-      String advice = trial.awaitReason("storebackupschedules/demo", "Forked");
-      assertThat(advice).contains("{timelines: [" + drill + "/", "], by: " + production + "}");
-      String end = advice.replaceFirst("(?s).*timelines: \\[(.*?)].*", "$1");
-
-      assertThat(
-              run(blocks.get(3).replace("d41d8c-1/7/48190", end).replace("3f9c2a-1", production)))
-          .contains("condition met");
+      assertThat(run(kubernetes, blocks.get(2))).isNotEmpty().doesNotContain("supersede");
       kubernetes.apply(manifest);
       var _ = trial.awaitEndpoint("drill");
-      // A restored backup is TIMELINE/SEQUENCE/...; the superseded timeline is only named.
-      assertThat(run(blocks.get(1))).contains(production + "/").doesNotContain(drill + "/");
+      // A restored backup is TIMELINE/SEQUENCE/...; the outlived timeline is only named.
+      assertThat(run(kubernetes, blocks.get(1)))
+          .contains(production + "/", "not restored: " + drill)
+          .doesNotContain(drill + "/");
+
+      try (LocalKubernetes elsewhere = kubernetes.withNamespace("moved")) {
+        String moved = applyAndWrite(elsewhere, destination);
+        String advice =
+            new BackupFixture(elsewhere).awaitReason("storebackupschedules/demo", "Forked");
+        assertThat(advice).contains(production + "/", "], by: " + moved + "}", "spec.purpose");
+        String ends =
+            advice.replaceFirst("(?s).*timelines: \\[(.*?)].*", "$1").replace(",", "\",\"");
+        assertThat(
+                run(
+                    elsewhere,
+                    blocks.get(3).replace("d41d8c-1/7/48190", ends).replace("3f9c2a-1", moved)))
+            .contains("condition met");
+        elsewhere.kubectl("delete", "kvc,kvbs", "--all");
+      }
     }
   }
 
@@ -105,7 +114,7 @@ final class RestoreDrillIT {
     }
   }
 
-  private String run(String block) {
+  private static String run(LocalKubernetes kubernetes, String block) {
     var output = new StringBuilder();
     for (String line : block.replace("'", "").lines().toList()) {
       String[] words = line.replaceFirst("^kubectl (kvorum )?", "").split(" ", -1);

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -150,24 +151,43 @@ final class ArchiveCommandsIT {
   }
 
   @Test
-  @Tag("nightly")
-  void restartOfEverything_keepsTheTimeline() throws Exception {
+  void restarts_keepTheTimeline_andOldVolumesBeginAnother() throws Exception {
     String uri = directory.resolve("archive").toString();
     try (var store = new MemberCluster(Product.KVORUM, dir("store"), 1).start()) {
       commonFlags.addAll(List.of("--endpoints=" + store.endpoints(), "--writer=w"));
-      store.succeed("put", "first", "1");
+      Path data = store.member(0).dataDirectory();
+      Path old = directory.resolve("old");
       store.succeed("user", "add", "alice:wonder");
-      JsonNode first = succeed("backup", uri, "--delta", "--witnesses=a");
-      try (var contents = new StoreContents(store.member(0).endpoint())) {
-        // It compacts, so the first proof needs the hold.
-        var _ = contents.fill();
+      store.member(0).close();
+      copy(data, old);
+      store.start().succeed("put", "key", "1");
+      JsonNode first = succeed("backup", uri);
+
+      store.succeed("user", "add", "bob:builder");
+      store.succeed("put", "key", "2");
+      store.succeed("put", "key", "3");
+      store.succeed("compact", "--physical", "4");
+      store.member(0).close();
+      store.start();
+      assertThat(succeed("backup", uri).required("timeline")).isEqualTo(first.required("timeline"));
+
+      store.member(0).close();
+      Files.move(data, directory.resolve("new"));
+      Files.move(old, data);
+      store.start().succeed("user", "add", "bob:builder");
+      for (String value : List.of("1", "2", "3", "4")) {
+        store.succeed("put", "key", value);
       }
-      for (String witness : List.of("b", "c")) {
-        store.member(0).close();
-        store.start().succeed("put", "first", witness);
-        JsonNode next = succeed("backup", uri, "--delta", "--witnesses=" + witness);
-        assertThat(next.path("kind").asText()).as(next.toString()).isEqualTo("Delta");
-        assertThat(next.required("timeline")).isEqualTo(first.required("timeline"));
+      store.succeed("compact", "--physical", "5");
+      assertThat(succeed("backup", uri, "--delta").path("fork").asText())
+          .contains("the newest may be " + first.path("timeline").asText());
+    }
+  }
+
+  private static void copy(Path from, Path to) throws IOException {
+    try (Stream<Path> paths = Files.walk(from)) {
+      for (Path path : paths.toList()) {
+        Files.copy(path, to.resolve(from.relativize(path)));
       }
     }
   }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.node.backup.ArchiveFixture.Run;
-import io.kvorum.node.backup.catalog.Ancestry;
 import io.kvorum.node.backup.catalog.ArchiveListing;
 import io.kvorum.node.backup.catalog.ArchiveWriter;
 import io.kvorum.node.backup.catalog.BackupManifest;
@@ -14,6 +13,7 @@ import io.kvorum.node.backup.catalog.Timeline;
 import io.kvorum.node.backup.destination.DestinationException;
 import io.kvorum.node.backup.restore.RestorePoint;
 import io.kvorum.node.backup.restore.Retrieval;
+import io.kvorum.node.backup.retention.Pruner;
 import io.kvorum.node.backup.retention.RetentionPolicy;
 import io.kvorum.node.backup.save.BackupOutcome;
 import io.kvorum.node.backup.save.BackupRequest;
@@ -23,7 +23,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -31,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Several clusters on one destination: the cases of docs/run/drills.md, with real backups.
@@ -49,7 +49,7 @@ final class AncestryTest {
     String uid = "uid" + serial++;
     final List<String> ancestors = new ArrayList<>();
     String site = "site of " + uid;
-    List<String> witnesses = List.of();
+    ArchiveWriter.Purpose purpose = ArchiveWriter.Purpose.PRODUCTION;
     String owner = "nightly";
     List<String> superseded = List.of();
     String by = "";
@@ -62,8 +62,7 @@ final class AncestryTest {
     /// The same manifests on a copy of the volumes.
     Cluster cloned() {
       var clone = new Cluster(store.clusterId);
-      clone.store.history.addAll(store.history);
-      clone.store.isEtcd = store.isEtcd;
+      clone.store.startFrom(store);
       clone.superseded = superseded;
       clone.by = by;
       return clone;
@@ -110,7 +109,7 @@ final class AncestryTest {
     }
 
     BackupOutcome save(Run run) {
-      var writer = new ArchiveWriter(uid, site, witnesses, fixture.now, ancestors, superseded, by);
+      var writer = new ArchiveWriter(uid, site, purpose, ancestors, superseded, by);
       return fixture.run(
           run,
           new BackupRequest(
@@ -131,22 +130,172 @@ final class AncestryTest {
     production.live(3);
   }
 
+  @ParameterizedTest
+  @EnumSource(Run.class)
+  void newPasswordAndARestart_areNoFork(Run run) {
+    production.store.users.add("alice");
+    production.store.authRevision++;
+    production.save(Run.DELTA);
+    production.store.authRevision++;
+    production.store.elect();
+
+    assertThat(production.save(run).fork()).isEmpty();
+    assertThat(newest("")).isEqualTo("a-1");
+  }
+
+  @ParameterizedTest(name = "etcd: {0}")
+  @ValueSource(booleans = {false, true})
+  void compactionAndARestart_areNoFork(boolean etcd) {
+    production.store.isEtcd = etcd;
+    writeAndCompact();
+    production.store.elect();
+
+    assertThat(production.save(Run.FULL).timeline()).isEqualTo("a-1");
+  }
+
   @Test
-  void drill_deletesNothing_andIdleProductionReportsIt() {
-    production.restored("d").live(12);
-    assertThat(backups("a-1")).hasSize(3);
+  void drillThatIsGone_leavesProductionTheNewest() {
+    production.restored("d").live(2);
 
-    fixture.now = Instant.EPOCH;
-    assertThat(production.save(Run.DELTA).fork())
-        .contains("copied from a-1")
-        .endsWith("--supersede=d-1/12/16 --supersede-by=a-1");
-    assertThat(production.save(Run.DELTA).unchanged()).isTrue();
-    assertThatThrownBy(() -> new ArchiveListing(fixture.destination).find(""))
-        .hasMessageContainingAll("a-1 (revision 4", "d-1 (revision 16");
-
-    production.supersede("d-1", "a-1");
     assertThat(production.save(Run.DELTA).fork()).isEmpty();
+    assertThat(newest("")).isEqualTo("a-1");
+  }
+
+  @Test
+  void drill_deletesNothing_andOnlyItIsForked() {
+    Cluster drill = production.restored("d");
+    drill.live(12);
+
+    assertThat(backups("a-1")).hasSize(3);
+    assertThat(drill.save(Run.DELTA).fork())
+        .contains("the newest may be a-1")
+        .endsWith("--supersede=a-1/3/4 --supersede-by=d-1");
+    assertThatThrownBy(() -> newest(""))
+        .hasMessageContainingAll("a-1 (revision 4", "d-1 (revision 16", "copied from a-1");
+    fixture.now = Instant.EPOCH;
+    assertThat(production.save(Run.DELTA).fork()).isEmpty();
+    assertThat(production.save(Run.DELTA).unchanged()).isTrue();
+    assertThat(doubts()).singleElement().asString().contains("not restored: d-1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"restored", "cloned", "old volumes"})
+  void twoThatLiveOn_makeARestoreAsk_untilTheBranchFallsSilent(String how) {
+    Cluster drill = how.equals("restored") ? production.restored("d") : production.cloned();
+    if (how.equals("old volumes")) {
+      drill.store.forkAt(2);
+    }
+    drill.live(1);
+    production.live(1);
+
+    drill.live(1);
+    assertThat(candidates()).hasSize(2);
+    BackupOutcome beside = production.save(Run.DELTA);
+    assertThat(beside.fork()).isEmpty();
+    assertThat(beside.warnings()).singleElement().asString().contains("a restore will ask");
+    assertThat(candidates()).hasSize(2);
+
+    assertThat(production.save(Run.DELTA).warnings()).isEmpty();
+    assertThat(newest("")).isEqualTo("a-1");
+    production.restored("b").atHome().save(Run.FULL);
+    assertThat(newest("")).as("after a disaster").isEqualTo("b-1");
+    assertThat(backups(drill.save(Run.DELTA).timeline())).hasSize(2);
+  }
+
+  @Test
+  void confirmedMove_isNeverOutlivedByItsOriginal() {
+    Cluster moved = production.restored("b");
+    moved.live(1);
+    moved.supersede("a-1", "b-1");
+    moved.save(Run.DELTA);
+
+    production.live(3);
+
+    assertThat(production.save(Run.DELTA).fork()).contains("the newest may be b-1");
+    assertThat(candidates()).containsExactly("a-1", "b-1");
+  }
+
+  @ParameterizedTest(name = "at home: {0}")
+  @ValueSource(booleans = {false, true})
+  void declaredDrill_neverCounts(boolean atHome) {
+    Cluster drill = production.restored("d");
+    drill.site = atHome ? production.site : drill.site;
+    drill.purpose = ArchiveWriter.Purpose.DRILL;
+    drill.live(2);
+    drill.purpose = ArchiveWriter.Purpose.UNSTATED;
+
+    assertThat(drill.save(Run.FULL).fork()).isEmpty();
+    assertThat(newest("")).isEqualTo("a-1");
+    assertThat(doubts()).hasSize(atHome ? 1 : 0);
+    assertThat(newest("d-1")).isEqualTo("d-1");
+
+    fixture.destination.objects.keySet().removeIf(name -> name.startsWith("a/"));
+    assertThatThrownBy(() -> newest("")).hasMessageContainingAll("only drills", "d-1");
+  }
+
+  @Test
+  void declarationOfADrill_canBeTakenBack() {
+    production.purpose = ArchiveWriter.Purpose.DRILL;
+    production.save(Run.DELTA);
+    assertThat(candidates()).isEmpty();
+
+    production.purpose = ArchiveWriter.Purpose.PRODUCTION;
+    production.save(Run.DELTA);
     assertThat(candidates()).containsExactly("a-1");
+  }
+
+  @Test
+  void recordsOfParents_outlastTheirBackups() {
+    Cluster second = production.restored("b").atHome();
+    second.live(1);
+    second.restored("c").atHome().live(1);
+
+    new Pruner(new ArchiveListing(fixture.destination).find("b")).deleteAll("");
+
+    assertThat(candidates()).containsExactly("c-1");
+  }
+
+  @Test
+  void parentOfAFailedRun_doesNotVouchForOldVolumes() {
+    Cluster adopted = production.cloned().atHome();
+    fixture.destination.maxObjects = fixture.destination.objects.size() + 2;
+    assertThatThrownBy(() -> adopted.save(Run.FULL)).hasMessage("full");
+    fixture.destination.maxObjects = Integer.MAX_VALUE;
+
+    adopted.store.forkAt(3);
+
+    assertThat(adopted.save(Run.FULL).fork()).contains("the newest may be a-1");
+  }
+
+  @ParameterizedTest
+  @EnumSource(Run.class)
+  void volumesThatAreExchangedDuringARun_saveNothing(Run run) {
+    List<BackupName> before = backups("a-1");
+    var calls = new AtomicInteger();
+    production.store.atCall =
+        () -> {
+          if (calls.incrementAndGet() == 2) {
+            production.store.forkAt(3);
+            IntStream.range(0, 3).forEach(_ -> production.write());
+          }
+        };
+
+    assertThatThrownBy(() -> production.save(run)).hasMessageContaining("older data");
+    assertThat(backups("a-1")).isEqualTo(before);
+  }
+
+  @ParameterizedTest(name = "writer: \"{0}\"")
+  @CsvSource({"'',a-1", "uid,a-2"})
+  void restoreWithTheSameClusterId_continuesOnlyATimelineWithoutAWriter(
+      String uid, String timeline) {
+    fixture.destination.objects.clear();
+    production.uid = uid;
+    production.live(1);
+
+    production.store.restoreWithTheSameId();
+    production.write();
+
+    assertThat(production.save(Run.DELTA).timeline()).isEqualTo(timeline);
   }
 
   @Test
@@ -172,9 +321,10 @@ final class AncestryTest {
     production.supersede("d-1", "a-1");
     assertThat(production.save(Run.DELTA).fork()).isEmpty();
     drill.live(3);
-    production.live(12);
-    assertThat(backups("d-1")).hasSize(3);
     assertThat(candidates()).containsExactly("a-1", "d-1");
+    production.live(12);
+
+    assertThat(backups("d-1")).hasSize(3);
   }
 
   @Test
@@ -210,7 +360,7 @@ final class AncestryTest {
     copy.save(Run.DELTA);
     copy.save(Run.VERIFY);
 
-    assertThat(production.save(Run.DELTA).fork()).contains("the newest may be d-1");
+    assertThat(candidates()).containsExactly("a-1", "d-1");
     assertThat(copy.save(Run.DELTA).unchanged()).isTrue();
   }
 
@@ -228,49 +378,26 @@ final class AncestryTest {
     production.store.authRevision = 5;
     production.save(Run.VERIFY);
     assertThat(production.save(run).timeline()).isEqualTo("a-1");
+    production.store.authRevision = 4;
     Cluster stale = appliedAgain ? production.cloned().atHome() : production;
-    stale.store.authRevision = 4;
 
     assertThat(stale.save(run).fork()).contains("the newest may be a-1");
   }
 
-  @ParameterizedTest(name = "etcd: {0}, {1}")
-  @CsvSource({"false,DELTA", "false,FULL", "true,FULL"})
-  void oldVolumes_withOtherAccountsAtTheSameAuthRevision_areAFork(boolean etcd, Run run) {
+  @ParameterizedTest(name = "etcd: {0}, {1}, changes of accounts: {2}")
+  @CsvSource({"false,DELTA,1", "false,FULL,1", "true,FULL,1", "false,DELTA,2", "false,FULL,2"})
+  void oldVolumes_withOtherAccounts_areAFork(boolean etcd, Run run, int changes) {
     production.store.isEtcd = etcd;
+    Cluster stale = production.cloned().atHome();
+    stale.uid = production.uid;
     production.store.users.add("alice");
     production.store.authRevision++;
     assertThat(production.save(run).timeline()).isEqualTo("a-1");
-    production.store.users.clear();
-    production.store.users.add("bob");
 
-    assertThat(production.save(run).fork()).contains("the newest may be a-1");
-  }
-
-  @ParameterizedTest(name = "etcd: {0}, applied again: {1}, {2}")
-  @CsvSource({"false,false,DELTA", "false,true,FULL", "true,false,FULL"})
-  void oldVolumes_withAHigherAuthRevision_areAFork(boolean etcd, boolean appliedAgain, Run run) {
-    production.store.isEtcd = etcd;
-    production.store.authRevision = 5;
-    production.save(run);
-    Cluster stale = appliedAgain ? production.cloned().atHome() : production;
-    stale.store.authRevision = 6;
+    stale.store.users.add("bob");
+    stale.store.authRevision += changes;
 
     assertThat(stale.save(run).fork()).contains("the newest may be a-1");
-  }
-
-  @Test
-  void idleStore_savesItsNewWitness_forALaterChangeOfAccounts() {
-    production.store.authRevision = 5;
-    production.save(Run.DELTA);
-    production.witnesses = List.of("restarted");
-    production.save(Run.DELTA);
-    assertThat(production.save(Run.DELTA).unchanged()).isTrue();
-    production.store.authRevision++;
-
-    assertThat(production.save(Run.DELTA))
-        .extracting(BackupOutcome::timeline, BackupOutcome::gap)
-        .containsExactly("a-1", "");
   }
 
   @ParameterizedTest(name = "old volumes: {0}, {1}")
@@ -289,10 +416,9 @@ final class AncestryTest {
     assertThat(production.save(run).timeline()).isEqualTo(timeline);
   }
 
-  @ParameterizedTest(name = "etcd: {0}, {1}")
-  @CsvSource({"false,DELTA", "true,FULL"})
-  void oldVolumes_withAPutInPlaceOfACompactedDeletion_areAFork(boolean etcd, Run run) {
-    production.store.isEtcd = etcd;
+  @ParameterizedTest
+  @EnumSource(Run.class)
+  void oldVolumes_withAPutInPlaceOfACompactedDeletion_areAFork(Run run) {
     production.store.write(List.of("deleted", "leased"), "v", 0);
     production.store.write(List.of("deleted"), "", 0);
     production.store.write(List.of("leased"), "", 0);
@@ -315,11 +441,10 @@ final class AncestryTest {
     assertThat(production.save(Run.VERIFY).backup().verification()).isNotNull();
   }
 
-  @ParameterizedTest(name = "etcd: {0}, {1}, compacted at {2}")
-  @CsvSource({"false,DELTA,-1", "false,FULL,-1", "true,FULL,-1", "false,DELTA,7", "true,FULL,7"})
-  void oldVolumes_onWhichTheSameLargeLeaseExpires_areAFork(boolean etcd, Run run, long compacted) {
+  @ParameterizedTest(name = "{0}, compacted at {1}")
+  @CsvSource({"DELTA,-1", "FULL,-1", "DELTA,7", "FULL,7"})
+  void oldVolumes_onWhichTheSameLargeLeaseExpires_areAFork(Run run, long compacted) {
     List<String> leased = IntStream.range(0, 16).mapToObj(i -> "leased" + i).toList();
-    production.store.isEtcd = etcd;
     production.store.write(leased, "v", 0);
     production.write();
     production.save(run);
@@ -334,11 +459,10 @@ final class AncestryTest {
     assertThat(production.save(run).fork()).contains("the newest may be a-1");
   }
 
-  @ParameterizedTest(name = "etcd: {0}, {1}, overwritten: {2}")
-  @CsvSource({"false,DELTA,false", "true,FULL,false", "false,DELTA,true", "false,FULL,true"})
-  void oldVolumes_thatDeletedAnotherKey_areAFork(boolean etcd, Run run, boolean overwritten) {
+  @ParameterizedTest(name = "{0}, overwritten: {1}")
+  @CsvSource({"DELTA,false", "FULL,false", "DELTA,true", "FULL,true"})
+  void oldVolumes_thatDeletedAnotherKey_areAFork(Run run, boolean overwritten) {
     List<String> leased = IntStream.range(0, 16).mapToObj(i -> "leased" + i).toList();
-    production.store.isEtcd = etcd;
     production.store.write(List.of("x", "y"), "v", 0);
     production.store.write(leased, "v", 0);
     production.write();
@@ -357,20 +481,10 @@ final class AncestryTest {
     assertThat(production.save(run).fork()).contains("the newest may be a-1");
   }
 
-  @Test
-  void otherAccountsWithAWitness_areNamedByTheGap() {
-    production.witnesses = List.of("p");
-    production.store.authRevision++;
-    production.save(Run.DELTA);
-    production.store.users.add("bob");
-
-    assertThat(production.save(Run.DELTA).gap()).contains("other users or roles");
-  }
-
   @ParameterizedTest(name = "later writes: {0}")
   @ValueSource(ints = {0, 1, 14})
   void marks_thatTheirOwnRevisionReplaced_mayBeCompacted(int later) {
-    production.witnesses = List.of("p");
+    production.store.isEtcd = true;
     production.store.write(List.of("k", "k"), "v", 0);
     IntStream.range(0, later).forEach(_ -> production.write());
     production.save(Run.DELTA);
@@ -389,13 +503,9 @@ final class AncestryTest {
     production.store.write(List.of("deleted"), "v", 0);
     production.save(Run.FULL);
     Cluster stale = production.cloned().atHome();
-    stale.uid = production.uid;
-    production.witnesses = List.of("p");
-    production.save(Run.FULL);
     production.store.history.removeLast();
     production.store.compactRevision = 6;
     production.save(Run.FULL);
-    production.witnesses = List.of();
     assertThat(production.save(Run.FULL).timeline()).isEqualTo("a-1");
     stale.store.write(List.of("other"), "v", 0);
     stale.store.compactRevision = compactRevision;
@@ -407,6 +517,7 @@ final class AncestryTest {
   @ParameterizedTest(name = "backup compacted at {0}, old volumes at {1}")
   @CsvSource({"6,-1", "-1,4"})
   void marks_beforeAnEqualLastChange_areCompared(long backupCompacted, long staleCompacted) {
+    production.store.isEtcd = true;
     production.store.write(List.of("saved"), "v", 0);
     production.store.write(List.of("k"), "", 0);
     production.save(Run.DELTA);
@@ -423,41 +534,12 @@ final class AncestryTest {
 
   @Test
   void oldVolumes_thatCompactedTheSavedRevision_areKnownByAKeyThatIsLeft() {
+    production.store.isEtcd = true;
     production.store.forkAt(2);
     IntStream.range(0, 5).forEach(i -> production.store.write(List.of("k" + i), "v", 0));
     production.store.compactRevision = production.store.revision();
 
     assertThat(production.save(Run.DELTA).fork()).contains("the newest may be a-1");
-  }
-
-  @ParameterizedTest(name = "etcd: {0}")
-  @ValueSource(booleans = {false, true})
-  void compactedStore_continues_whileAWitnessLasts(boolean etcd) {
-    production.store.isEtcd = etcd;
-    production.witnesses = List.of("p", "q");
-    production.save(Run.VERIFY);
-    var timelines = new ArrayList<String>();
-    for (List<String> present :
-        List.of(List.of("q", "r"), List.of("r"), List.of("s"), List.of("s"))) {
-      production.witnesses = present;
-      production.write();
-      production.write();
-      production.store.compactRevision = production.store.revision();
-      timelines.add(production.save(Run.FULL).timeline());
-    }
-    assertThat(timelines).containsExactly("a-1", "a-1", "a-2", "a-2");
-  }
-
-  @ParameterizedTest(name = "hold: {0}, applied again: {1}")
-  @CsvSource({"1,false", "1,true", "0,false", "0,true"})
-  void compactedStore_needsNoWitness_onlyIfItHasAHold(long holdBytes, boolean appliedAgain) {
-    production.holdBytes = holdBytes;
-    writeDistinctKeys();
-    production.save(Run.FULL);
-    writeAndCompact();
-    production.uid = appliedAgain ? "applied again" : production.uid;
-
-    assertThat(production.save(Run.FULL).fork().isEmpty()).isEqualTo(holdBytes > 0);
   }
 
   @ParameterizedTest(name = "{0}, forked: {1}")
@@ -487,7 +569,8 @@ final class AncestryTest {
     production.uid = fast;
     production.save(Run.FULL);
 
-    assertThatThrownBy(() -> listing.open(own, List.of())).hasMessageContaining("a/writer");
+    assertThatThrownBy(() -> listing.open(own, ArchiveWriter.Purpose.UNSTATED, List.of()))
+        .hasMessageContaining("a/writer");
   }
 
   @ParameterizedTest(name = "old volumes: {0}")
@@ -519,6 +602,7 @@ final class AncestryTest {
 
   @Test
   void survivorWithoutProof_isNamedByARestore() {
+    production.store.isEtcd = true;
     writeAndCompact();
     saveSurvivor();
 
@@ -529,6 +613,7 @@ final class AncestryTest {
   @ParameterizedTest(name = "applied again: {0}")
   @ValueSource(booleans = {false, true})
   void survivorWithoutProof_isNotSucceededByOldVolumes(boolean appliedAgain) {
+    production.store.isEtcd = true;
     Cluster stale = production.cloned().atHome();
     stale.uid = appliedAgain ? stale.uid : production.uid;
     writeAndCompact();
@@ -546,59 +631,14 @@ final class AncestryTest {
     assertThat(production.save(Run.FULL).fork()).contains("the newest may be a-1");
   }
 
-  @ParameterizedTest(name = "lost: {0}")
-  @ValueSource(strings = {"nothing", "a-2/manifests/.*", "a-2/(?!writer).*"})
-  void hold_doesNotVouchForAForkWithTheSameRevision(String lost) {
-    production.store.forkAt(3);
-    production.write();
-    production.holdBytes = 1;
-    production.save(Run.FULL);
-    fixture.destination.objects.keySet().removeIf(name -> name.matches(lost));
-    writeAndCompact();
-    production.uid = "applied again";
-
-    assertThat(production.save(Run.FULL).fork()).contains("a-1 (");
-  }
-
-  @ParameterizedTest(name = "forked: {0}")
-  @CsvSource({"false,a-2", "true,a-3"})
-  void hold_joinsNoDeltaToAnotherHistory(boolean forked, String timeline) {
-    Cluster other = production.cloned().atHome();
-    if (forked) {
-      other.store.forkAt(3);
-      other.write();
-    }
-    other.save(Run.FULL);
-    production.uid = other.uid;
-    production.store.heldFrom = 2;
-    production.store.heldTimeline = 2;
-    writeAndCompact();
-
-    assertThat(production.save(Run.DELTA).timeline()).isEqualTo(timeline);
-  }
-
-  @Test
-  void holdOfAFailedRun_doesNotVouchForAFork() {
-    production.store.forkAt(3);
-    production.write();
-    production.uid = "applied again";
-    production.holdBytes = 1;
-    fixture.destination.maxObjects = fixture.destination.objects.size() + 2;
-    assertThatThrownBy(() -> production.save(Run.FULL)).hasMessage("full");
-    fixture.destination.maxObjects = Integer.MAX_VALUE;
-    writeAndCompact();
-
-    assertThat(production.save(Run.FULL).fork()).contains("a-1 (");
-  }
-
   @ParameterizedTest(name = "at home: {0}")
   @CsvSource({"false,b,a-1", "true,a,b-1"})
   void forkThatALostManifestHides_isNamedByARestore(boolean atHome, String hidden, String found) {
     Cluster copy = production.restored("b");
     copy.site = atHome ? production.site : copy.site;
     copy.save(Run.FULL);
-    copy.live(1);
     production.live(1);
+    copy.live(1);
     assertThat(candidates()).hasSize(2);
     BackupName last = backups(hidden).getLast();
     fixture.destination.objects.remove(hidden + "/" + last.manifestObject());
@@ -632,9 +672,9 @@ final class AncestryTest {
     production.ancestors.add("a-1/2/3/3");
     production.restoreInPlace("b", 3);
     production.live(12);
-    Ancestry all = new ArchiveListing(fixture.destination).ancestry();
-    assertThat(all.saved().map(each -> each.id() + all.missingOriginals(each)))
-        .containsExactly("b-1[]", "d-1[a-1]");
+    assertThat(backups("a-1")).isEmpty();
+    assertThat(doubts("b-1")).noneMatch(text -> text.contains("is a copy"));
+    assertThat(doubts("d-1")).anyMatch(text -> text.contains("d-1 is a copy of a-1"));
   }
 
   @ParameterizedTest(name = "cloned: {0}, wanted: {1}")
@@ -670,24 +710,6 @@ final class AncestryTest {
     assertThat(newest("")).isEqualTo("b-1");
   }
 
-  @ParameterizedTest
-  @CsvSource({"false,DELTA", "false,VERIFY", "true,FULL"})
-  void witnesses_doNotVouchForAMemberThatStartedLater(boolean etcd, Run run) {
-    production.store.isEtcd = etcd;
-    production.witnesses = List.of("p");
-    production.live(1);
-    List<BackupName> before = backups("a-1");
-    production.store.forkAt(2);
-    IntStream.range(0, 9).forEach(_ -> production.write());
-    production.store.compactRevision = production.store.revision();
-
-    production.store.startTime = Optional.of(fixture.now.plusSeconds(1));
-    assertThatThrownBy(() -> production.save(run)).hasMessageContaining("restarted");
-    production.store.startTime = Optional.empty();
-    assertThat(production.save(run).timeline()).isEqualTo("a-2");
-    assertThat(backups("a-1")).isEqualTo(before);
-  }
-
   @Test
   void oldVolumes_areNotProvenByABackupBeforeADamagedManifest() {
     fixture.destination.objects.put("a/" + backups("a-1").getLast().manifestObject(), new byte[1]);
@@ -716,8 +738,7 @@ final class AncestryTest {
 
   @ParameterizedTest(name = "compacted: {0}")
   @ValueSource(booleans = {false, true})
-  void witnessedStore_continuesDataWithoutAManifest(boolean compacted) {
-    production.witnesses = List.of("p");
+  void store_continuesDataWithoutAManifest(boolean compacted) {
     production.live(1);
     fixture.destination.objects.keySet().removeIf(name -> name.startsWith("a/manifests/"));
     production.write();
@@ -838,7 +859,6 @@ final class AncestryTest {
     "false,false,0,false",
     "false,false,5,false",
     "false,false,5,true",
-    "true,false,5,true",
     "false,true,0,false",
     "false,true,5,true",
     "true,false,0,true",
@@ -862,21 +882,6 @@ final class AncestryTest {
     stale.ancestors.add("a-1/3/4/4");
     stale.restoreInPlace("b", 2);
     assertThat(stale.save(Run.FULL).fork()).as("after a restore of a-1").isEmpty();
-  }
-
-  @Test
-  void holdOfAnotherTimeline_provesNothing() {
-    Cluster stale = production.cloned().atHome();
-    stale.uid = production.uid;
-    List<String> common = IntStream.range(0, 16).mapToObj(i -> "k" + i).toList();
-    for (Cluster each : List.of(production, stale)) {
-      each.holdBytes = 1;
-      each.write();
-      each.store.write(common, "v", 0);
-      each.save(Run.DELTA);
-    }
-    writeAndCompact();
-    assertThat(production.save(Run.FULL).timeline()).isEqualTo("a-3");
   }
 
   @Test
@@ -926,7 +931,6 @@ final class AncestryTest {
             yield production;
           }
         };
-    cluster.witnesses = List.of("p");
     var left = new AtomicInteger(-1);
     for (int calls = 0; left.get() < 0; calls++) {
       fixture.destination.objects.clear();
@@ -952,15 +956,8 @@ final class AncestryTest {
   }
 
   private void saveSurvivor() {
-    Path file = directory.resolve("survivor.db");
-    production.store.saveSnapshot(file);
     fixture.timeline = "a-1";
-    var _ = fixture.saveSurvivor(fixture.catalog(), file, "ab");
-  }
-
-  /// Fills a backup's marks with changes that a compaction leaves.
-  private void writeDistinctKeys() {
-    IntStream.range(0, 16).forEach(i -> production.store.write(List.of("k" + i), "v", 0));
+    var _ = fixture.saveSurvivor(fixture.catalog(), production.store, "ab");
   }
 
   private void writeAndCompact() {
@@ -970,6 +967,16 @@ final class AncestryTest {
 
   private String newest(String wanted) {
     return new ArchiveListing(fixture.destination).findToRestore(wanted).timeline().id();
+  }
+
+  private List<String> doubts() {
+    return doubts("");
+  }
+
+  /// What a restore of the newest would say, if it chose this timeline.
+  private List<String> doubts(String timeline) {
+    var listing = new ArchiveListing(fixture.destination);
+    return listing.doubts(listing.find(timeline), "");
   }
 
   private List<String> candidates() {

@@ -106,10 +106,11 @@ final class ArchiveFixture {
     }
   }
 
-  String saveSurvivor(Catalog catalog, Path file, String sha256) {
-    try (WorkDirectory work = WorkDirectory.in(directory)) {
-      return SurvivorCopy.upload(catalog, work, file, sha256, now, _ -> {});
-    }
+  String saveSurvivor(Catalog catalog, ModelStore survivor, String fingerprint) {
+    Path file = directory.resolve("survivor.db");
+    survivor.saveSnapshot(file);
+    var data = new SurvivorCopy.Data(file, fingerprint, survivor.epochs());
+    return SurvivorCopy.upload(catalog, data, now, _ -> {});
   }
 
   Restored restore(RestorePoint point, String backup) {

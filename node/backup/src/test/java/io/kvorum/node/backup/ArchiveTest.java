@@ -412,12 +412,12 @@ final class ArchiveTest {
   @Test
   void survivorBehindTheArchive_doesNotBecomeItsNewestState() {
     write();
-    Path file = directory.resolve("survivor.db");
-    fixture.store.saveSnapshot(file);
+    var survivor = new ModelStore(() -> fixture.now);
+    survivor.startFrom(fixture.store);
     writeAnd(Run.FULL);
 
-    String copy = fixture.saveSurvivor(fixture.catalog(), file, "ab");
-    assertThat(fixture.saveSurvivor(fixture.catalog(), file, "ab")).isEqualTo(copy);
+    String copy = fixture.saveSurvivor(fixture.catalog(), survivor, "ab");
+    assertThat(fixture.saveSurvivor(fixture.catalog(), survivor, "ab")).isEqualTo(copy);
     assertThat(newest().state().revision()).isEqualTo(3);
     assertThat(
             fixture

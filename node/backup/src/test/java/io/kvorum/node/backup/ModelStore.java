@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.node.backup.ModelState.Change;
 import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.backup.catalog.ClusterDirectory;
+import io.kvorum.node.backup.save.EpochHistory;
 import io.kvorum.node.backup.save.LiveStore;
 import io.kvorum.node.proto.archive.ChangesEnd;
 import io.kvorum.node.proto.archive.ChangesResponse;
@@ -11,7 +12,6 @@ import io.kvorum.node.proto.archive.ClockSample;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,12 +21,15 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 /// A store that follows the Archive service's contract, and forgets nothing that a test may ask.
 final class ModelStore implements LiveStore {
 
   static final String CLUSTER_ID = "c1";
+
+  private static final AtomicLong EPOCH_IDS = new AtomicLong();
 
   final SortedSet<Long> leases = new TreeSet<>();
   final SortedSet<String> users = new TreeSet<>();
@@ -43,7 +46,7 @@ final class ModelStore implements LiveStore {
   long heldFrom;
   int heldTimeline = 1;
   String clusterId = CLUSTER_ID;
-  Optional<Instant> startTime = Optional.of(Instant.EPOCH);
+
   boolean isEtcd;
   boolean isCorrupt;
 
@@ -51,11 +54,13 @@ final class ModelStore implements LiveStore {
   int cachedHashes;
 
   private final InstantSource clock;
+  private final List<EpochHistory.Start> epochs = new ArrayList<>();
   private boolean hashesSnapshots;
   private Map<Long, KvHash> snapshotHashes = Map.of();
 
   ModelStore(InstantSource clock) {
     this.clock = clock;
+    elect();
   }
 
   ModelState state() {
@@ -76,6 +81,36 @@ final class ModelStore implements LiveStore {
     writtenMillis.put(revision, clock.millis());
   }
 
+  /// A new leader begins, as after each restart.
+  void elect() {
+    epochs.add(new EpochHistory.Start(EPOCH_IDS.incrementAndGet(), appliedIndex() + 1));
+  }
+
+  /// Rises with each write and each change of accounts.
+  private long appliedIndex() {
+    return 1_000 * revision() + authRevision;
+  }
+
+  /// Starts on a copy of another store's volumes.
+  void startFrom(ModelStore other) {
+    history = new ArrayList<>(other.history);
+    compactRevision = other.compactRevision;
+    heldFrom = other.heldFrom;
+    heldTimeline = other.heldTimeline;
+    users.addAll(other.users);
+    authRevision = other.authRevision;
+    isEtcd = other.isEtcd;
+    epochs.clear();
+    epochs.addAll(other.epochs);
+    elect();
+  }
+
+  /// Starts on a restore of its own state, which has no epochs.
+  void restoreWithTheSameId() {
+    epochs.clear();
+    elect();
+  }
+
   void revoke(long lease) {
     List<String> keys =
         state().keysAt(revision()).values().stream()
@@ -87,7 +122,7 @@ final class ModelStore implements LiveStore {
     }
   }
 
-  /// Goes back to an earlier revision with the same cluster ID, as a restore does.
+  /// Goes back to an earlier revision with the same cluster ID, as old volumes do.
   void forkAt(long revision) {
     history = new ArrayList<>(state().left(revision, -1));
     writtenMillis.tailMap(revision, false).clear();
@@ -95,6 +130,8 @@ final class ModelStore implements LiveStore {
     leases.remove(0L);
     compactRevision = Math.min(compactRevision, revision);
     heldFrom = 0;
+    epochs.removeIf(epoch -> epoch.firstIndex() > appliedIndex() + 1);
+    elect();
   }
 
   @Override
@@ -103,8 +140,9 @@ final class ModelStore implements LiveStore {
   }
 
   @Override
-  public Optional<Instant> startTime() {
-    return startTime;
+  public EpochHistory epochs() {
+    atCall.run();
+    return isEtcd ? EpochHistory.NONE : new EpochHistory(List.copyOf(epochs), appliedIndex());
   }
 
   @Override

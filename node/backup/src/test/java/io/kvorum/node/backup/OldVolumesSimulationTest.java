@@ -58,7 +58,7 @@ final class OldVolumesSimulationTest {
     private ModelStore store = fixture.store;
     private int serial;
     private int uid;
-    private int process;
+
     private int callsUntilFault;
 
     World(RandomGenerator random) {
@@ -73,8 +73,11 @@ final class OldVolumesSimulationTest {
     }
 
     void hibernate() {
+      store.isEtcd = happens(4, "etcd");
       for (int step = 0; step < STEPS; step++) {
-        process++;
+        store.elect();
+        store.authRevision += random.nextInt(2);
+        store.heldFrom = happens(2, "hold broken") ? 0 : store.heldFrom;
         writeUpTo(store.revision() + random.nextInt(5));
         maybeCompact();
         assertThat(run().timeline()).as("%s", story).isEqualTo("c1-1");
@@ -84,7 +87,7 @@ final class OldVolumesSimulationTest {
     }
 
     void live() {
-      store.isEtcd = happens(8, "etcd");
+
       for (int step = 0; step < STEPS; step++) {
         fixture.now = fixture.now.plus(Duration.ofDays(1));
         volumes.add(copy(store));
@@ -93,7 +96,6 @@ final class OldVolumesSimulationTest {
           goal = random.nextInt(4) == 0 ? goal - 2 : store.revision() + random.nextInt(2);
           store = copy(volumes.get(random.nextInt(Math.max(0, step - 2), step + 1)));
           store.heldFrom = happens(2, "hold broken") ? 0 : store.heldFrom;
-          process++;
         }
         uid += happens(4, "applied again") ? 1 : 0;
         writeUpTo(goal);
@@ -143,27 +145,22 @@ final class OldVolumesSimulationTest {
 
     private ModelStore copy(ModelStore from) {
       var copy = new ModelStore(() -> fixture.now);
-      copy.history.addAll(from.history);
-      copy.compactRevision = from.compactRevision;
-      copy.heldFrom = from.heldFrom;
-      copy.heldTimeline = from.heldTimeline;
-      copy.users.addAll(from.users);
-      copy.authRevision = from.authRevision;
-      copy.isEtcd = from.isEtcd;
+      copy.startFrom(from);
       return copy;
     }
 
     private ArchiveWriter writer() {
       return new ArchiveWriter(
-          "uid" + uid, "home", List.of("p" + process), fixture.now, List.of(), List.of(), "");
+          "uid" + uid, "home", ArchiveWriter.Purpose.UNSTATED, List.of(), List.of(), "");
     }
 
     private void saveSurvivor() {
-      Path file = directory.resolve("survivor.db");
-      store.saveSnapshot(file);
+
       var listing = new ArchiveListing(fixture.destination);
       Timeline own = listing.ancestry().current(store.clusterId, writer());
-      story.add(fixture.saveSurvivor(listing.open(own, own.ancestors()), file, "s" + serial++));
+      story.add(
+          fixture.saveSurvivor(
+              listing.open(own, ArchiveWriter.Purpose.UNSTATED, List.of()), store, "s" + serial++));
     }
 
     private BackupOutcome run() {

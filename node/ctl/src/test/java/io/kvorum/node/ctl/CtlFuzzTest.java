@@ -10,8 +10,8 @@ import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
 import io.kvorum.node.backup.ArchiveException;
-import io.kvorum.node.backup.catalog.Ancestor;
 import io.kvorum.node.backup.catalog.BackupManifest;
+import io.kvorum.node.backup.catalog.Branches;
 import io.kvorum.node.backup.catalog.Catalog;
 import io.kvorum.node.backup.delta.DeltaChanges;
 import io.kvorum.node.backup.delta.DeltaReader;
@@ -76,7 +76,7 @@ final class CtlFuzzTest extends FuzzTarget {
         FuzzedParser.ofText(ClientEndpoint::parse).seeds("https://[::1]:2379/", "unix://a"),
         FuzzedParser.ofText(text -> call(bucket, "s3://" + text), IllegalArgumentException.class)
             .seeds("bucket/a/b/"),
-        FuzzedParser.ofText(text -> call(ancestor, text)).seeds("abc/1/2/3"),
+        FuzzedParser.ofText(text -> call(ancestor, text)).seeds("ancestors/same-site_a-1_1_2_3_4"),
         FuzzedParser.ofText(Catalog::backupOf).seeds("manifests/" + NAME + ".json"),
         FuzzedParser.ofText(this::readManifest, ArchiveException.class).seeds(manifest()),
         FuzzedParser.ofBytes(this::readDelta, ArchiveException.class, DamagedBackupException.class)
@@ -105,9 +105,10 @@ final class CtlFuzzTest extends FuzzTarget {
             100,
             "ab",
             new BackupManifest.Contents(5, 9, 0, 9, "ab", 1, "ab", List.of("ab")),
-            new BackupManifest.Origin("1", "3.6.0", "0.1.0", 1, List.of("a"), null),
+            new BackupManifest.Origin(
+                "1", "3.6.0", "0.1.0", 1, List.of("a"), new BackupManifest.Position("e1", 12)),
             new BackupManifest.Labels("owner", "id"),
-            List.of(new Ancestor("2", 1, 2, 3, Ancestor.Basis.COPIED, 4)),
+            new BackupManifest.Notes(1, new Branches(List.of("2-1/1/2"), List.of())),
             new BackupManifest.Predecessor(NAME, "ab"),
             new BackupManifest.Verification(9, "2026-01-01T00:00:00Z", 1.5, 7));
     return new ObjectMapper()

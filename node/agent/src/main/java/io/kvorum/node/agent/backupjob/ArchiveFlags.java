@@ -14,7 +14,6 @@ import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.cli.flags.FlagValues;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -40,20 +39,14 @@ record ArchiveFlags(FlagValues values) {
   static final FlagSpec WRITER =
       FlagSpec.text("writer", "", "tells the cluster from its clones; each gets its own timeline");
 
-  static final FlagSpec WITNESSES =
-      FlagSpec.list("witnesses", "", "with --writer: names of the members' running processes");
-
-  static final FlagSpec WITNESSED_AT =
-      FlagSpec.number("witnessed-at", "when --witnesses were seen, in Unix milliseconds");
-
   static final List<FlagSpec> SAVING =
       List.of(
           WORK_DIR,
           FlagSpec.text("owner", "", "claim the cluster's directory; other owners are rejected"),
           WRITER,
-          WITNESSES,
-          WITNESSED_AT,
           FlagSpec.text("site", "", "with --writer: a place that has one cluster at a time"),
+          FlagSpec.toggle(
+              "drill", "restores pass over this timeline, until a run has --drill=false"),
           FlagSpec.list(
               "ancestors", "", "each restore's \"ancestor\", and the writer's former cluster IDs"),
           FlagSpec.list(
@@ -129,8 +122,7 @@ record ArchiveFlags(FlagValues values) {
         new ArchiveWriter(
             values.text("writer"),
             values.text("site"),
-            values.list("witnesses"),
-            witnessedAt(),
+            purpose(),
             values.list("ancestors"),
             values.list("supersede"),
             values.text("supersede-by")),
@@ -146,8 +138,11 @@ record ArchiveFlags(FlagValues values) {
             count("keep-monthly")));
   }
 
-  Instant witnessedAt() {
-    return values.isSet("witnessed-at") ? Instant.ofEpochMilli(count("witnessed-at")) : Instant.MAX;
+  private ArchiveWriter.Purpose purpose() {
+    if (!values.isSet("drill")) {
+      return ArchiveWriter.Purpose.UNSTATED;
+    }
+    return values.on("drill") ? ArchiveWriter.Purpose.DRILL : ArchiveWriter.Purpose.PRODUCTION;
   }
 
   long count(String name) {

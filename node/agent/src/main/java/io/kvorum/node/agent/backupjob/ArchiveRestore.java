@@ -47,8 +47,6 @@ final class ArchiveRestore {
                   "",
                   "also save DATA-DIR.db for etcdutl, and move this directory aside"),
               ArchiveFlags.WRITER,
-              ArchiveFlags.WITNESSES,
-              ArchiveFlags.WITNESSED_AT,
               ArchiveFlags.WORK_DIR)
           .withFlags(SecondClusterFlags.accessFlags("source-", "the source"))
           .withFlags(OfflineFlags.RESTORE)

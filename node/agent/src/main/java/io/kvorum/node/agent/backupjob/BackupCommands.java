@@ -128,14 +128,7 @@ public final class BackupCommands {
     var request =
         new BackupRequest(
             new BackupManifest.Labels(run.flags().values().text("owner"), ""),
-            new ArchiveWriter(
-                run.flags().values().text("writer"),
-                "",
-                run.flags().values().list("witnesses"),
-                run.flags().witnessedAt(),
-                List.of(),
-                List.of(),
-                ""),
+            new ArchiveWriter(run.flags().values().text("writer")),
             false,
             0,
             BackupRequest.DELTA_BYTES,

@@ -9,7 +9,6 @@ import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.cli.command.Invocation;
 import io.kvorum.node.client.cluster.Client;
 import io.kvorum.node.client.cluster.ClientConfig;
-import io.kvorum.node.client.cluster.MetricProbe;
 import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
@@ -20,12 +19,10 @@ import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -43,10 +40,6 @@ final class FollowerChoice {
   private static final Metadata.Key<String> FEATURE_LEVEL =
       Metadata.Key.of("kvorum-feature-level", Metadata.ASCII_STRING_MARSHALLER);
 
-  private static final Metadata.Key<String> START_MILLIS =
-      Metadata.Key.of("kvorum-start-millis", Metadata.ASCII_STRING_MARSHALLER);
-
-  private final ClientConfig settings;
   private final Duration timeout;
   private final List<ArchiveException> failures = new ArrayList<>();
 
@@ -60,9 +53,8 @@ final class FollowerChoice {
     }
   }
 
-  private FollowerChoice(ClientConfig settings) {
-    this.settings = settings;
-    this.timeout = settings.commandTimeout();
+  private FollowerChoice(Duration timeout) {
+    this.timeout = timeout;
   }
 
   /// Connects to the cluster. The caller closes the member.
@@ -81,7 +73,8 @@ final class FollowerChoice {
     }
     List<Client> members = new ArrayList<>(client.each());
     try {
-      RemoteMember chosen = new FollowerChoice(settings).among(members, run::progress);
+      RemoteMember chosen =
+          new FollowerChoice(settings.commandTimeout()).among(members, run::progress);
       members.remove(chosen.client());
       return chosen;
     } finally {
@@ -111,7 +104,6 @@ final class FollowerChoice {
                 candidate.client(),
                 origin(candidate),
                 timeout,
-                () -> startTime(candidate.client()),
                 progress,
                 new SnapshotHash(candidate.client()));
         var _ = member.revision();
@@ -141,21 +133,6 @@ final class FollowerChoice {
             .status(StatusRequest.getDefaultInstance());
     return new Candidate(
         member, status, Objects.requireNonNullElse(trailers.get(), new Metadata()));
-  }
-
-  /// Asks again. etcd tells it only as a metric, and an admin port serves no metrics.
-  private Optional<Instant> startTime(Client member) {
-    try {
-      String told = status(member).trailers().get(START_MILLIS);
-      var probe = new MetricProbe(settings, "process_start_time_seconds");
-      long millis =
-          told == null ? Math.round(probe.read(member.endpoint()) * 1_000) : Long.parseLong(told);
-      return millis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(millis));
-    } catch (StatusRuntimeException e) {
-      throw RemoteMember.failure(member, e.getStatus());
-    } catch (ClientFailure e) {
-      throw RemoteMember.failure(member.endpoint().text(), e.type(), e.text());
-    }
   }
 
   private BackupManifest.Origin origin(Candidate candidate) {

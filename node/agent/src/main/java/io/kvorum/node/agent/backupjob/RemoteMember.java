@@ -10,6 +10,7 @@ import io.kvorum.node.backup.ArchiveException.Reason;
 import io.kvorum.node.backup.ProgressStream;
 import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.backup.catalog.ClusterDirectory;
+import io.kvorum.node.backup.save.EpochHistory;
 import io.kvorum.node.backup.save.LiveStore;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.RpcErrors;
@@ -18,6 +19,8 @@ import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.proto.archive.ArchiveGrpc;
 import io.kvorum.node.proto.archive.ChangesRequest;
 import io.kvorum.node.proto.archive.ChangesResponse;
+import io.kvorum.node.proto.archive.EpochsRequest;
+import io.kvorum.node.proto.archive.EpochsResponse;
 import io.kvorum.node.proto.archive.HoldRequest;
 import io.kvorum.node.proto.archive.HoldsRequest;
 import io.kvorum.node.proto.etcd.HashKVRequest;
@@ -29,14 +32,12 @@ import io.kvorum.node.proto.etcd.ResponseHeader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
 /// The member that a backup reads from, over gRPC.
 ///
@@ -45,7 +46,6 @@ record RemoteMember(
     Client client,
     BackupManifest.Origin origin,
     Duration timeout,
-    Supplier<Optional<Instant>> start,
     Consumer<String> progress,
     SnapshotHash snapshotHash)
     implements LiveStore, AutoCloseable {
@@ -72,8 +72,22 @@ record RemoteMember(
   }
 
   @Override
-  public Optional<Instant> startTime() {
-    return start.get();
+  public EpochHistory epochs() {
+    var _ = revision();
+    try {
+      EpochsResponse response = archiveCall().epochs(EpochsRequest.getDefaultInstance());
+      requireSameCluster(response.getHeader());
+      return new EpochHistory(
+          response.getEpochsList().stream()
+              .map(each -> new EpochHistory.Start(each.getId(), each.getFirstIndex()))
+              .toList(),
+          response.getAppliedIndex());
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
+        throw failure(client, e.getStatus());
+      }
+      return EpochHistory.NONE;
+    }
   }
 
   @Override

@@ -6,7 +6,6 @@ import io.kvorum.node.agent.offline.OfflineFlags;
 import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.backup.ArchiveException.Reason;
 import io.kvorum.node.backup.ProgressStream;
-import io.kvorum.node.backup.catalog.Ancestor;
 import io.kvorum.node.backup.catalog.Ancestry;
 import io.kvorum.node.backup.catalog.ArchiveListing;
 import io.kvorum.node.backup.catalog.ArchiveWriter;
@@ -18,6 +17,7 @@ import io.kvorum.node.backup.destination.DestinationException;
 import io.kvorum.node.backup.restore.ChainTarget;
 import io.kvorum.node.backup.restore.RestorePoint;
 import io.kvorum.node.backup.restore.Retrieval;
+import io.kvorum.node.backup.save.EpochHistory;
 import io.kvorum.node.backup.save.SurvivorCopy;
 import io.kvorum.node.cli.flags.FlagValues;
 import io.kvorum.node.client.compat.ClientFailure;
@@ -224,6 +224,11 @@ sealed interface RestoreSource extends AutoCloseable {
       var listing = new ArchiveListing(destination);
       Catalog catalog = listing.findToRestore(wanted);
       report.warn(listing.doubts(catalog, wanted));
+      report.put(
+          "earlierTimelines",
+          listing.ancestry().earlier(catalog.timeline()).stream()
+              .limit(Ancestry.MAX_SHOWN)
+              .collect(Collectors.joining(",")));
       return catalog;
     }
 
@@ -239,12 +244,6 @@ sealed interface RestoreSource extends AutoCloseable {
               .orElseThrow();
       report.put(
           "ancestor", catalog.directory().timeline() + "/" + sequence + "/" + target.revision());
-      report.put(
-          "earlierTimelines",
-          catalog.timeline().ancestors().stream()
-              .map(Ancestor::timeline)
-              .limit(Ancestry.MAX_SHOWN)
-              .collect(Collectors.joining(",")));
       report.put("uri", catalog.directory().uri(last.dataObject()));
       report.put("time", target.time().toString());
     }
@@ -320,9 +319,8 @@ sealed interface RestoreSource extends AutoCloseable {
     private static final String ETCD_DATABASE = "member/snap/db";
 
     /// What is known of the saved member.
-    ///
-    /// @param fingerprint is the same each time that this data is saved
-    private record Survivor(String clusterId, Optional<Instant> time, String fingerprint) {}
+
+    private record Survivor(String clusterId, Optional<Instant> time, SurvivorCopy.Data data) {}
 
     @Override
     public String uri() {
@@ -352,10 +350,8 @@ sealed interface RestoreSource extends AutoCloseable {
                   .current(clusterId, new ArchiveWriter(run.flags().values().text("writer")));
           String uri =
               SurvivorCopy.upload(
-                  listing.open(own, own.ancestors()),
-                  run.work(),
-                  file,
-                  saved.fingerprint(),
+                  listing.open(own, ArchiveWriter.Purpose.UNSTATED, List.of()),
+                  saved.data(),
                   Instant.now(),
                   run::progress);
           report.put("uri", uri);
@@ -373,10 +369,16 @@ sealed interface RestoreSource extends AutoCloseable {
 
     private Survivor save(Path file) {
       Inspection.Saved saved = new OfflineWork(run).saveSnapshot(directory, file);
+      var epochs =
+          new EpochHistory(
+              saved.epochs().stream()
+                  .map(each -> new EpochHistory.Start(each.id(), each.firstIndex()))
+                  .toList(),
+              saved.member().log().lastIndex());
       return new Survivor(
           Long.toHexString(saved.member().identity().clusterId()),
           saved.member().contents().time(),
-          saved.backup().sha256());
+          new SurvivorCopy.Data(file, saved.backup().sha256(), epochs));
     }
 
     private boolean isOfEtcd() {
@@ -388,7 +390,8 @@ sealed interface RestoreSource extends AutoCloseable {
       try {
         BackupFile.addHash(Files.copy(directory.resolve(ETCD_DATABASE), file));
         String modified = Files.getLastModifiedTime(directory.resolve(ETCD_DATABASE)).toString();
-        return new Survivor(clusterId, Optional.empty(), modified);
+        return new Survivor(
+            clusterId, Optional.empty(), new SurvivorCopy.Data(file, modified, EpochHistory.NONE));
       } catch (IOException e) {
         throw ArchiveException.of(file, e);
       }

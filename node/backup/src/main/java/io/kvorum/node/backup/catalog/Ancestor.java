@@ -1,69 +1,101 @@
 package io.kvorum.node.backup.catalog;
 
-import java.util.Comparator;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
-/// A timeline's claim to succeed another one. It reaches up to one backup, so any later backup of
-/// the other timeline voids it.
+/// A timeline's record of its parent, or of a timeline that a person gave up for it. It reaches up
+/// to one backup of the other timeline. The name of an empty object holds it, and nothing prunes
+/// it.
 ///
-/// @param startRevision the revision at which the successor was a mere copy, or 0
-/// @param sinceMillis when a person's decision was noted. For a copy, when it found its original's
-///   backups from another site beside its own. Otherwise 0.
+/// @param startRevision the revision at which the child was a mere copy, or 0
+/// @param sinceMillis when it was recorded
 public record Ancestor(
+    Kind kind,
     String timeline,
     long sequence,
     long revision,
     long startRevision,
-    Basis basis,
     long sinceMillis) {
 
-  /// What a claim rests on, weakest first.
-  public enum Basis {
-    /// The successor started with the ancestor's data.
-    COPIED,
-    /// The successor is a copy of a timeline that had succeeded the ancestor, or its reimport.
-    INHERITED,
-    /// A person has given the ancestor up for the successor.
-    REPLACED
+  /// The directory of these records.
+  public static final String DIRECTORY = "ancestors/";
+
+  private static final Pattern OBJECT =
+      Pattern.compile(
+          DIRECTORY + "([a-z-]+)_([0-9a-f]+-\\d+)_(\\d{1,18})_(\\d{1,18})_(\\d{1,18})_(\\d{1,18})");
+
+  /// What the other timeline is to this one.
+  public enum Kind {
+    /// The parent, of the same writer or site. Its cluster is gone, or has become this one.
+    SAME_SITE("same-site"),
+    /// The parent, whose cluster may live on.
+    OTHER_SITE("other-site"),
+    /// The parent, which had no backup in this destination.
+    ABSENT("absent"),
+    /// A person has given it up.
+    SUPERSEDED("superseded");
+
+    private final String text;
+
+    Kind(String text) {
+      this.text = text;
+    }
   }
 
-  static final Comparator<Ancestor> STRENGTH =
-      Comparator.comparingLong(Ancestor::sequence)
-          .thenComparingLong(Ancestor::revision)
-          .thenComparing(Ancestor::basis);
+  /// A record that reaches up to the present end of a timeline.
+  static Ancestor of(Kind kind, Timeline other, long nowMillis) {
+    return new Ancestor(kind, other.id(), other.sequence(), other.revision(), 0, nowMillis);
+  }
 
-  private static final Pattern COPY =
-      Pattern.compile("([^/]+)/(\\d{1,18})/(\\d{1,18})/(\\d{1,18})");
-
-  /// Parses what a restore reports: `TIMELINE/SEQUENCE/REVISION/START-REVISION`.
-  static Optional<Ancestor> parse(String text) {
-    return Optional.of(COPY.matcher(text))
-        .filter(Matcher::matches)
-        .map(parts ->
+  /// Parses the name of an object.
+  static Optional<Ancestor> parse(String object) {
+    Matcher parts = OBJECT.matcher(object);
+    return Stream.of(Kind.values())
+        .filter(kind -> parts.matches() && kind.text.equals(parts.group(1)))
+        .findFirst()
+        .map(kind ->
             new Ancestor(
-                parts.group(1),
-                Long.parseLong(parts.group(2)),
+                kind,
+                parts.group(2),
                 Long.parseLong(parts.group(3)),
                 Long.parseLong(parts.group(4)),
-                Basis.COPIED,
-                0));
+                Long.parseLong(parts.group(5)),
+                Long.parseLong(parts.group(6))));
   }
 
-  /// The claim, noted now unless it was before.
-  Ancestor noted(long nowMillis) {
-    return sinceMillis != 0
-        ? this
-        : new Ancestor(timeline, sequence, revision, startRevision, basis, nowMillis);
+  String object() {
+    return fact() + "_" + Math.max(0, sinceMillis);
   }
 
-  /// The claim of a successor that is no mere copy, whatever its revision.
-  Ancestor diverged() {
-    return new Ancestor(timeline, sequence, revision, 0, basis, sinceMillis);
+  /// Equal for records that differ only in their time.
+  String fact() {
+    return DIRECTORY
+        + kind.text
+        + "_"
+        + timeline
+        + "_"
+        + sequence
+        + "_"
+        + revision
+        + "_"
+        + startRevision;
   }
 
-  boolean reaches(String id, long otherSequence, long otherRevision) {
-    return timeline.equals(id) && sequence >= otherSequence && revision >= otherRevision;
+  boolean isParent() {
+    return kind != Kind.SUPERSEDED;
+  }
+
+  /// Whether the other timeline's cluster is known to be gone, or does not matter.
+  boolean isFinal() {
+    return kind == Kind.SAME_SITE || kind == Kind.SUPERSEDED;
+  }
+
+  /// Whether a timeline is the named one, and has no later backup.
+  boolean reaches(Timeline other) {
+    return timeline.equals(other.id())
+        && sequence >= other.sequence()
+        && revision >= other.revision();
   }
 }

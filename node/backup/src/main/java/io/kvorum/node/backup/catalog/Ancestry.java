@@ -1,14 +1,11 @@
 package io.kvorum.node.backup.catalog;
 
 import io.kvorum.node.backup.ArchiveException;
-import io.kvorum.node.backup.catalog.Ancestor.Basis;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
-import java.util.TreeMap;
-import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -17,9 +14,9 @@ import java.util.stream.Stream;
 /// pure, and compares no times.
 ///
 /// A drill and a restore after a disaster look the same, and the original's silence proves nothing.
-/// So a copy succeeds its original only at the same site, where both cannot exist at once.
-/// Elsewhere both are candidates, unless the copy was restored and has no writes of its own. No
-/// copy prunes.
+/// So a copy succeeds its parent only at the same site, where both cannot exist at once. Elsewhere
+/// it is a branch. Both are candidates, unless the branch has no writes of its own, is a declared
+/// drill, or has fallen silent while its parent went on. No copy prunes.
 ///
 /// @param timelines those without backups too
 public record Ancestry(List<Timeline> timelines) {
@@ -49,7 +46,7 @@ public record Ancestry(List<Timeline> timelines) {
         .orElseGet(() -> next(clusterId, writer));
   }
 
-  /// A timeline that does not exist yet. A claim on a deleted one must not reach it.
+  /// A timeline that does not exist yet. A record of a deleted one must not reach it.
   public Timeline next(String clusterId, ArchiveWriter writer) {
     int last = of(clusterId).timelines.stream().mapToInt(Timeline::number).max().orElse(0);
     List<String> claimed =
@@ -60,151 +57,116 @@ public record Ancestry(List<Timeline> timelines) {
     while (claimed.contains(clusterId + "-" + (last + 1))) {
       last++;
     }
-    return new Timeline(clusterId, last + 1, writer.id(), writer.site(), List.of(), List.of());
+    return new Timeline(
+        clusterId,
+        last + 1,
+        writer.id(),
+        writer.site(),
+        List.of(),
+        List.of(),
+        false,
+        false,
+        Branches.NONE);
   }
 
-  /// The ancestors that the next backup of a timeline lists.
-  ///
-  /// @param isContinued whether `own` begins now, and is proven to have all writes of a timeline
-  public List<Ancestor> ancestors(
-      Timeline own, ArchiveWriter writer, Predicate<Timeline> isContinued, Instant now) {
-    var claims = new ArrayList<>(own.ancestors());
-    writer.ancestors().stream()
-        .flatMap(text -> Ancestor.parse(text).stream())
-        .forEach(claim -> inherit(claim, claims));
-    for (Timeline other : saved().filter(each -> !each.id().equals(own.id())).toList()) {
-      Ancestor replaced = replacing(other, claims, now);
-      boolean isOwnPast =
-          !writer.id().isEmpty() && current(other.clusterId(), writer).equals(other);
-      // A bare ID ended in a restore or recovery that a person has confirmed.
-      if (isOwnPast && writer.ancestors().contains(other.clusterId())) {
-        inherit(replaced, claims);
-      } else if (own.id().equals(writer.supersededBy())
-          && writer.superseded().contains(other.end())) {
-        claims.add(replaced);
-      } else if (isOwnPast && writer.ancestors().contains(other.clusterId() + "/reimported")) {
-        // A standby follows its source by itself, also back to an older state.
-        inherit(
-            new Ancestor(other.id(), other.sequence(), other.revision(), 0, Basis.INHERITED, 0),
-            claims);
-      } else if (other.clusterId().equals(own.clusterId()) && isContinued.test(other)) {
-        // Equal volumes do not tell which is the clone, so neither counts as a mere copy.
-        inherit(
-            new Ancestor(other.id(), other.sequence(), other.revision(), 0, Basis.COPIED, 0),
-            claims);
-      }
-    }
-    var strongest = new TreeMap<String, Ancestor>();
-    claims.forEach(
-        claim -> strongest.merge(claim.timeline(), claim, BinaryOperator.maxBy(Ancestor.STRENGTH)));
-    strongest.remove(own.id());
-    strongest.replaceAll((_, claim) ->
-        claim.basis() == Basis.COPIED && named(claim).anyMatch(each -> !hasSiteOf(own, each))
-            ? claim.noted(now.toEpochMilli())
-            : claim);
-    return List.copyOf(strongest.values());
+  /// What the next backup of a timeline notes of its branches.
+  public Branches branches(Timeline own) {
+    return own.branches().next(counted().filter(other -> isBranch(other, own)).toList());
   }
 
-  /// A person's choice outranks earlier claims, even on backups that have been deleted since.
-  private static Ancestor replacing(Timeline other, List<Ancestor> claims, Instant now) {
-    List<Ancestor> earlier =
-        claims.stream().filter(claim -> claim.timeline().equals(other.id())).toList();
-    return new Ancestor(
-        other.id(),
-        earlier.stream().mapToLong(Ancestor::sequence).reduce(other.sequence(), Math::max),
-        earlier.stream().mapToLong(Ancestor::revision).reduce(other.revision(), Math::max),
-        0,
-        Basis.REPLACED,
-        now.toEpochMilli());
-  }
-
-  /// Adds a new claim, and those of its ancestor. A copy does not get the right to prune.
-  private void inherit(Ancestor claim, List<Ancestor> claims) {
-    if (claims.stream()
-        .anyMatch(old ->
-            old.timeline().equals(claim.timeline())
-                && Ancestor.STRENGTH.compare(old, claim) >= 0)) {
-      return;
-    }
-    claims.add(claim);
-    for (Timeline parent : named(claim).toList()) {
-      for (Ancestor older : parent.ancestors()) {
-        boolean keepsBasis =
-            older.basis() == Basis.COPIED
-                ? named(older).noneMatch(each -> succeeds(parent, each))
-                : claim.basis() == Basis.REPLACED;
-        claims.add(
-            new Ancestor(
-                older.timeline(),
-                older.sequence(),
-                older.revision(),
-                older.startRevision() == claim.revision() ? claim.startRevision() : 0,
-                keepsBasis ? older.basis() : Basis.INHERITED,
-                older.basis() == Basis.COPIED ? 0 : older.sinceMillis()));
-      }
-    }
-  }
-
-  /// Whether a run must save a backup even if the store has not changed: to list new ancestors, or
-  /// to show that the timeline lives.
-  public boolean needsBackup(Timeline own, List<Ancestor> ancestors) {
-    return !ancestors.equals(own.ancestors()) || isSucceeded(own);
+  /// Whether a run must save a backup even if the store has not changed, to show that the timeline
+  /// lives.
+  public boolean needsBackup(Timeline own) {
+    return !branches(own).equals(own.branches())
+        || counted().anyMatch(later -> succeeded(later).contains(own));
   }
 
   /// The timelines that may be the newest. A restore needs exactly one, or a person's choice.
   public List<Timeline> candidates() {
-    List<Timeline> heads = saved().filter(each -> !isSucceeded(each)).toList();
-    var candidates =
-        new ArrayList<>(
-            saved()
-                .filter(each -> heads.stream().noneMatch(head -> succeeds(head, each)))
-                .toList());
+    return candidates(_ -> true);
+  }
+
+  /// The same, if only some of the timelines are of interest.
+  List<Timeline> candidates(Predicate<Timeline> isWanted) {
+    var candidates = new ArrayList<>(counted().filter(isWanted).toList());
+    List<Timeline> earlier = candidates.stream().flatMap(each -> succeeded(each).stream()).toList();
+    List<Timeline> heads = candidates.stream().filter(each -> !earlier.contains(each)).toList();
+    heads.forEach(head -> candidates.removeAll(succeeded(head)));
     for (Timeline copy : List.copyOf(candidates)) {
-      if (candidates.stream().anyMatch(other -> !other.equals(copy) && addsNothing(copy, other))) {
+      if (candidates.stream()
+          .filter(other -> !other.equals(copy))
+          .anyMatch(other -> addsNothing(copy, other) || outlives(other, copy))) {
         candidates.remove(copy);
       }
     }
     return candidates;
   }
 
-  /// The other candidates that share a past or a schedule's name with a timeline.
+  /// The other candidates that share a past or a schedule's name with a timeline. Its branches are
+  /// not its fault, and a drill has no rivals.
   public List<Timeline> forks(Timeline own) {
-    return candidates().stream().filter(other -> areRelated(own, other)).toList();
+    return candidates().stream()
+        .filter(other -> !own.isDrill() && areRelated(own, other) && !isBranch(other, own))
+        .toList();
+  }
+
+  /// The branches of a timeline that are candidates beside it.
+  public List<Timeline> livingBranches(Timeline own) {
+    return candidates().stream().filter(other -> !own.isDrill() && isBranch(other, own)).toList();
+  }
+
+  /// The timelines with writes of their own that a restore of `newest` passes over, although nobody
+  /// gave them up. A drill at another site needs no mention.
+  List<Timeline> passedOver(Timeline newest) {
+    return saved()
+        .filter(other ->
+            other.isDrill()
+                ? succeeded(other).contains(newest)
+                : outlives(newest, other) && !addsNothing(other, newest))
+        .filter(other -> !succeeded(newest).contains(other))
+        .toList();
   }
 
   /// What a person must give up to end all forks: those, and what they succeed and `own` does not.
   public List<Timeline> rivals(Timeline own) {
-    return saved().filter(other -> areRelated(own, other) && !succeeds(own, other)).toList();
+    List<Timeline> succeeded = succeeded(own);
+    return counted().filter(other -> areRelated(own, other) && !succeeded.contains(other)).toList();
   }
 
-  /// The timelines that a person has given up for this one. It may prune no others.
+  /// The timelines that a person has given up for this timeline's writer. It may prune no others.
   public List<Timeline> replacedBy(Timeline own) {
-    return saved()
-        .filter(other -> claims(own, other).anyMatch(claim -> claim.basis() == Basis.REPLACED))
-        .toList();
+    return reached(
+        own,
+        line(own).stream()
+            .filter(each -> each.id().equals(own.id()) || each.sharesWriterWith(own))
+            .flatMap(each -> each.ancestors().stream())
+            .filter(each -> !each.isParent()));
   }
 
   /// The timelines that this one succeeds but may not prune.
   public List<Timeline> presumedGone(Timeline own) {
     List<Timeline> replaced = saved().flatMap(each -> replacedBy(each).stream()).toList();
-    return saved().filter(other -> succeeds(own, other) && !replaced.contains(other)).toList();
+    return succeeded(own).stream().filter(other -> !replaced.contains(other)).toList();
   }
 
-  /// The originals of a copy that have no backups, and that nobody gave up. It may be their drill.
-  public List<String> missingOriginals(Timeline copy) {
-    return copy.ancestors().stream()
-        .filter(claim -> claim.basis() == Basis.COPIED && named(claim).findAny().isEmpty())
+  /// The IDs of all timelines that this one descends from or supersedes, nearest first.
+  public List<String> earlier(Timeline own) {
+    return records(line(own))
         .map(Ancestor::timeline)
-        .limit(MAX_SHOWN)
+        .filter(id -> !id.equals(own.id()))
+        .distinct()
         .toList();
   }
 
-  /// The missing originals that were candidates beside the copy, when they still had backups.
-  List<String> missingRivals(Timeline copy) {
-    return copy.ancestors().stream()
-        .filter(claim -> claim.basis() == Basis.COPIED && claim.sinceMillis() != 0)
-        .filter(claim -> named(claim).findAny().isEmpty())
-        .map(Ancestor::timeline)
+  /// The records of parents from elsewhere that have no backups, and that nobody gave up. The copy
+  /// may be their drill.
+  List<Ancestor> missingOriginals(Timeline copy) {
+    List<Ancestor> records = records(line(copy)).toList();
+    return records.stream()
+        .filter(parent -> saved().noneMatch(each -> each.id().equals(parent.timeline())))
+        .filter(parent ->
+            records.stream()
+                .noneMatch(each -> each.isFinal() && each.timeline().equals(parent.timeline())))
         .toList();
   }
 
@@ -222,56 +184,97 @@ public record Ancestry(List<Timeline> timelines) {
         .collect(Collectors.joining(", ", "", some.size() > MAX_SHOWN ? ", ..." : ""));
   }
 
-  private boolean isSucceeded(Timeline earlier) {
-    return saved().anyMatch(later -> succeeds(later, earlier));
+  private Stream<Timeline> counted() {
+    return saved().filter(each -> !each.isDrill());
   }
 
-  private static boolean succeeds(Timeline later, Timeline earlier) {
-    return claims(later, earlier)
-        .anyMatch(claim -> claim.basis() != Basis.COPIED || hasSiteOf(later, earlier));
+  /// The timelines that ended before `later` or one of its parents began, or were given up for
+  /// them.
+  private List<Timeline> succeeded(Timeline later) {
+    return reached(later, records(line(later)).filter(Ancestor::isFinal));
   }
 
-  private static Stream<Ancestor> claims(Timeline later, Timeline earlier) {
-    String id = earlier.id();
-    return later.ancestors().stream()
-        .filter(claim ->
-            claim.timeline().equals(id)
-                && claim.reaches(id, earlier.sequence(), earlier.revision()));
+  private List<Timeline> reached(Timeline own, Stream<Ancestor> records) {
+    List<Ancestor> all = records.toList();
+    return saved()
+        .filter(other -> !other.id().equals(own.id()))
+        .filter(other -> all.stream().anyMatch(each -> each.reaches(other)))
+        .toList();
   }
 
-  private static boolean hasSiteOf(Timeline later, Timeline earlier) {
-    return !later.site().isEmpty() && later.site().equals(earlier.site());
+  /// Whether `other` descends from a copy that was taken from the site of `own`, and no person has
+  /// chosen it.
+  private boolean isBranch(Timeline other, Timeline own) {
+    List<String> home = ids(home(own));
+    List<String> line = ids(line(own));
+    List<Timeline> apart = line(other).stream().filter(each -> !line.contains(each.id())).toList();
+    List<Ancestor> links = records(apart).filter(each -> home.contains(each.timeline())).toList();
+    return !other.sharesSiteWith(own)
+        && !links.isEmpty()
+        && links.stream().noneMatch(Ancestor::isFinal);
+  }
+
+  private boolean outlives(Timeline own, Timeline other) {
+    return home(own).stream().anyMatch(each -> each.branches().outlived().contains(other.end()))
+        && isBranch(other, own);
   }
 
   /// Whether a copy has no writes of its own, and the other is its original or stands for that.
   private boolean addsNothing(Timeline copy, Timeline other) {
     return copy.ancestors().stream()
-        .filter(source -> source.startRevision() == copy.revision())
+        .filter(source -> source.startRevision() == copy.revision() && !copy.hasOwnAccounts())
         .anyMatch(source ->
             source.timeline().equals(other.id())
                 ? other.revision() >= source.revision()
-                : other.ancestors().stream()
-                    .filter(claim ->
-                        claim.reaches(source.timeline(), source.sequence(), source.revision()))
-                    .anyMatch(claim ->
-                        claim.basis() == Basis.REPLACED
-                            || named(source).anyMatch(original -> hasSiteOf(other, original))));
+                : records(home(other))
+                    .filter(each -> each.isFinal() && each.timeline().equals(source.timeline()))
+                    .anyMatch(each ->
+                        each.sequence() >= source.sequence()
+                            && each.revision() >= source.revision()));
   }
 
-  private Stream<Timeline> named(Ancestor claim) {
-    return saved().filter(each -> each.id().equals(claim.timeline()));
+  /// A timeline, its parents, their parents, and so on.
+  private List<Timeline> line(Timeline own) {
+    return follow(own, Ancestor::isParent);
   }
 
-  private static boolean areRelated(Timeline own, Timeline other) {
+  /// The part of the line that stayed at the timeline's site.
+  private List<Timeline> home(Timeline own) {
+    return follow(own, each -> each.kind() == Ancestor.Kind.SAME_SITE);
+  }
+
+  private List<Timeline> follow(Timeline own, Predicate<Ancestor> isFollowed) {
+    var found = new ArrayList<>(List.of(own));
+    var seen = new HashSet<>(List.of(own.id()));
+    for (int i = 0; i < found.size(); i++) {
+      for (Ancestor parent : found.get(i).ancestors()) {
+        if (isFollowed.test(parent) && seen.add(parent.timeline())) {
+          timelines.stream()
+              .filter(each -> each.id().equals(parent.timeline()))
+              .forEach(found::add);
+        }
+      }
+    }
+    return found;
+  }
+
+  private static Stream<Ancestor> records(List<Timeline> some) {
+    return some.stream().flatMap(each -> each.ancestors().stream());
+  }
+
+  private static List<String> ids(List<Timeline> some) {
+    return some.stream().map(Timeline::id).toList();
+  }
+
+  private boolean areRelated(Timeline own, Timeline other) {
     return !other.id().equals(own.id())
         && !(Collections.disjoint(family(own), family(other))
             && Collections.disjoint(own.owners(), other.owners()));
   }
 
   /// The cluster IDs of a timeline and its ancestors.
-  private static List<String> family(Timeline timeline) {
-    return Stream.concat(
-            Stream.of(timeline.id()), timeline.ancestors().stream().map(Ancestor::timeline))
+  private List<String> family(Timeline timeline) {
+    return Stream.concat(Stream.of(timeline.id()), earlier(timeline).stream())
         .map(id -> id.split("-", -1)[0])
         .toList();
   }

@@ -49,26 +49,37 @@ public final class ArchiveListing {
 
   /// The catalog to add backups to. A timeline of the same cluster that cannot be read may be the
   /// writer's own, so no other begins in its place.
-  public Catalog open(Timeline own, List<Ancestor> ancestors) {
+  public Catalog open(Timeline own, ArchiveWriter.Purpose purpose, List<Ancestor> newAncestors) {
     catalogs.values().stream()
         .filter(each -> each.directory().clusterId().equals(own.clusterId()))
         .forEach(Catalog::requireReadable);
-    catalog(own).open(own, ancestors);
-    return catalog(own);
+    Catalog catalog = catalog(own);
+    catalog.open(own, purpose, newAncestors);
+    catalog.note(ancestry().branches(catalog.timeline()));
+    return catalog;
   }
 
   /// Why a timeline that [#find] has chosen may not be the newest. A lost manifest can hide a fork,
   /// and looks like a killed run.
   public List<String> doubts(Catalog found, String wanted) {
     var doubts = new ArrayList<String>();
-    List<String> missing = ancestry().missingOriginals(found.timeline());
+    List<String> missing =
+        ancestry().missingOriginals(found.timeline()).stream()
+            .map(Ancestor::timeline)
+            .distinct()
+            .limit(Ancestry.MAX_SHOWN)
+            .toList();
     if (wanted.isEmpty() && !missing.isEmpty()) {
       doubts.add(
           "timeline %s is a copy of %s, whose backups are not here; check that it was not a drill"
               .formatted(found.directory().timeline(), String.join(", ", missing)));
     }
+    List<Timeline> passed = ancestry().passedOver(found.timeline());
+    if (!wanted.equals(found.directory().timeline()) && !passed.isEmpty()) {
+      doubts.add("taken for drills, and not restored: " + Ancestry.describe(passed));
+    }
     catalogs.values().stream()
-        .filter(other -> !other.equals(found))
+        .filter(other -> !other.equals(found) && !other.timeline().isDrill())
         .filter(other -> wanted.isEmpty() || wanted.equals(other.directory().clusterId()))
         .flatMap(other ->
             other.lastUpload().filter(other.orphans()::contains).stream()
@@ -90,13 +101,14 @@ public final class ArchiveListing {
                   + " the cluster's ID")
               .formatted(destination.uri("")));
     }
-    List<Timeline> found =
-        new Ancestry(
-                all.saved()
-                    .filter(each -> List.of("", each.clusterId(), each.id()).contains(wanted))
-                    .toList())
-            .candidates();
-    if (found.size() == 1) {
+    List<Timeline> named =
+        all.saved()
+            .filter(each -> List.of("", each.clusterId(), each.id()).contains(wanted))
+            .toList();
+    List<Timeline> candidates = all.candidates(named::contains);
+    // Only drills are left, and those are restored by name.
+    List<Timeline> found = candidates.isEmpty() ? named : candidates;
+    if (found.size() == 1 && !(candidates.isEmpty() && wanted.isEmpty())) {
       return requireManifest(catalog(found.getFirst()));
     }
     throw new ArchiveException(
@@ -106,15 +118,20 @@ public final class ArchiveListing {
                 destination.uri(""),
                 found.isEmpty()
                     ? "no backup of " + wanted
-                    : "several timelines that may be the newest",
+                    : candidates.isEmpty()
+                        ? "only drills"
+                        : "several timelines that may be the newest",
                 Ancestry.describe(found.isEmpty() ? all.saved().toList() : found)));
   }
 
   /// Like [#find], but one side of a fork does not become the newest by the loss of the other.
   public Catalog findToRestore(String wanted) {
     Catalog found = find(wanted);
-    for (String rival : ancestry().missingRivals(found.timeline())) {
-      if (wanted.isEmpty() || rival.startsWith(wanted + "-")) {
+    for (Ancestor parent : ancestry().missingOriginals(found.timeline())) {
+      String rival = parent.timeline();
+      if (parent.kind() == Ancestor.Kind.OTHER_SITE
+          && found.timeline().ancestors().contains(parent)
+          && (wanted.isEmpty() || rival.startsWith(wanted + "-"))) {
         throw new ArchiveException(
             Reason.AMBIGUOUS_CLUSTER,
             "%s has lost the backups of %s, and its copy may be a drill; put them back, or choose the copy (--cluster-id): %s"

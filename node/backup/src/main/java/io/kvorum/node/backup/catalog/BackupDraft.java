@@ -2,7 +2,6 @@ package io.kvorum.node.backup.catalog;
 
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +35,7 @@ public record BackupDraft(
         BackupName.tag(labels.id()));
   }
 
-  BackupManifest manifest(BackupName name, String sha256, List<Ancestor> ancestors) {
+  BackupManifest manifest(BackupName name, String sha256, BackupManifest.Notes notes) {
     return new BackupManifest(
         BackupManifest.FORMAT,
         name.toString(),
@@ -47,7 +46,7 @@ public record BackupDraft(
         contents,
         store,
         labels,
-        ancestors.isEmpty() ? null : ancestors,
+        notes,
         predecessor,
         verification);
   }

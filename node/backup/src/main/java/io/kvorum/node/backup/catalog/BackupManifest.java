@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Describes one backup. It is written last and never replaced: a backup counts once it is there.
 ///
-/// @param ancestors the timelines that this one claims to succeed
 /// @param predecessor the backup that a delta continues
 public record BackupManifest(
     int format,
@@ -39,7 +38,7 @@ public record BackupManifest(
     Contents contents,
     Origin store,
     Labels labels,
-    @Nullable List<Ancestor> ancestors,
+    Notes notes,
     @Nullable Predecessor predecessor,
     @Nullable Verification verification) {
 
@@ -69,7 +68,7 @@ public record BackupManifest(
   ///   `revision` for a delta that was cut at the size bound.
   /// @param stateSha256 the hash of the leases and accounts
   /// @param authRevision starts at 1, and rises with each change of a user or role
-  /// @param lastChanges marks of the last few changes, by which most forks are recognised
+  /// @param lastChanges marks of the last few changes, by which most forks of etcd are found
   public record Contents(
       long afterRevision,
       long revision,
@@ -90,23 +89,29 @@ public record BackupManifest(
   ///
   /// @param version the version of etcd's API
   /// @param members the members' names
-  /// @param witnesses see [ArchiveWriter]
+  /// @param position null for etcd
   public record Origin(
       String clusterID,
       String version,
       String kvorumVersion,
       int featureLevel,
       List<String> members,
-      @Nullable List<String> witnesses) {
+      @Nullable Position position) {
 
-    public Origin seenBy(List<String> present) {
-      return new Origin(clusterID, version, kvorumVersion, featureLevel, members, present);
-    }
-
-    public boolean wasSeenBy(String witness) {
-      return witnesses != null && witnesses.contains(witness);
+    public Origin at(@Nullable Position end) {
+      return new Origin(clusterID, version, kvorumVersion, featureLevel, members, end);
     }
   }
+
+  /// A place in the store's log. The backup has no later entry.
+  ///
+  /// @param epoch the ID of the leader's epoch, in hexadecimal
+  public record Position(String epoch, long index) {}
+
+  /// What the timeline knew when it saved this backup.
+  ///
+  /// @param firstAuthRevision that of the timeline's first backup
+  public record Notes(long firstAuthRevision, Branches branches) {}
 
   /// Whose backup it is, and which command made it. Both may be empty.
   public record Labels(String owner, String id) {}

@@ -40,6 +40,9 @@ public final class Catalog {
   /// The object that names the only writer, and on a second line its site. It may be empty.
   public static final String WRITER = "writer";
 
+  /// The empty object that marks the timeline as a drill.
+  private static final String DRILL = "drill";
+
   private static final Pattern NUMBERED = Pattern.compile("[a-z]+/(\\d{8,18})\\b");
 
   private final ClusterDirectory directory;
@@ -52,8 +55,11 @@ public final class Catalog {
   private @Nullable String writer;
   private @Nullable DestinationException denial;
 
-  /// What the manifests of this run list.
-  private List<Ancestor> ancestors = List.of();
+  private final List<Ancestor> ancestors = new ArrayList<>();
+  private boolean isDrill;
+
+  /// What the manifests of this run note.
+  private Branches branches = Branches.NONE;
 
   Catalog(ClusterDirectory directory, List<StoredObject> listed) {
     this.directory = directory;
@@ -66,9 +72,12 @@ public final class Catalog {
         backupOf(object).ifPresent(this::check);
       } else if (object.startsWith("damaged/")) {
         backupOf(object).ifPresent(noted::add);
+      } else {
+        Ancestor.parse(object).ifPresent(ancestors::add);
       }
     }
     backups.sort(BackupName.ORDER);
+    isDrill = objects.containsKey(DRILL);
   }
 
   /// The backup that an object belongs to.
@@ -140,7 +149,7 @@ public final class Catalog {
             Comparator.comparingLong(BackupName::revision).thenComparingLong(BackupName::sequence));
   }
 
-  /// A backup's manifest, or else the draft that took its number. That has no hash or ancestors.
+  /// A backup's manifest, or else the draft that took its number. That has no hash.
   public Optional<BackupManifest> manifestOrDraft(BackupName name) {
     // A store that continues a survivor's unproven copy may still lack the writes of the chains.
     if (name.chain() == BackupName.NO_CHAIN
@@ -247,17 +256,14 @@ public final class Catalog {
   }
 
   /// The timeline. One that has lost its manifests still counts, or another would be restored in
-  /// its place. One that is not for us to read succeeds no other.
+  /// its place. One that is not for us to read has no site.
   public Timeline timeline() {
-    List<Ancestor> listed = List.of();
+    Optional<BackupManifest> last = Optional.empty();
     try {
       if (writer == null) {
         writer = objects.containsKey(WRITER) ? directory.readText(WRITER) : "";
       }
-      listed =
-          lastManifest(Comparator.comparingLong(BackupName::sequence))
-              .map(BackupManifest::ancestors)
-              .orElse(listed);
+      last = lastManifest(Comparator.comparingLong(BackupName::sequence));
     } catch (DestinationException e) {
       if (e.kind() != DestinationException.Kind.ACCESS_DENIED) {
         throw e;
@@ -273,7 +279,11 @@ public final class Catalog {
         backups.isEmpty()
             ? orphans().stream().filter(BackupName::isFull).sorted(BackupName.ORDER).toList()
             : backups(),
-        listed);
+        List.copyOf(ancestors),
+        isDrill,
+        last.filter(each -> each.contents().authRevision() == each.notes().firstAuthRevision())
+            .isEmpty(),
+        last.map(each -> each.notes().branches()).orElse(Branches.NONE));
   }
 
   /// Fails if [#timeline] was denied a part of its answer.
@@ -294,28 +304,46 @@ public final class Catalog {
   }
 
   /// Prepares to publish. Of two writers that begin the same timeline, one fails here.
-  void open(Timeline own, List<Ancestor> newAncestors) {
+  void open(Timeline own, ArchiveWriter.Purpose purpose, List<Ancestor> newAncestors) {
     if (objects.isEmpty()) {
       String newWriter = own.writer().isEmpty() ? "" : own.writer() + "\n" + own.site();
       directory.requireCreated(directory.createText(WRITER, newWriter), WRITER);
       writer = newWriter;
     }
-    ancestors = newAncestors;
+    if (purpose == ArchiveWriter.Purpose.DRILL && !isDrill) {
+      var _ = directory.createText(DRILL, "");
+      isDrill = true;
+    } else if (purpose == ArchiveWriter.Purpose.PRODUCTION && isDrill) {
+      if (!directory.delete(DRILL)) {
+        throw new ArchiveException(
+            Reason.ACCESS_DENIED,
+            "%s is locked, so the timeline stays a drill; use another destination"
+                .formatted(directory.uri(DRILL)));
+      }
+      isDrill = false;
+    }
+    for (Ancestor ancestor : newAncestors) {
+      var _ = directory.createText(ancestor.object(), "");
+      ancestors.add(ancestor);
+    }
+  }
+
+  /// Sets what the manifests of this run note.
+  void note(Branches seen) {
+    branches = seen;
   }
 
   /// Uploads a backup.
   public BackupManifest publish(BackupDraft draft, Consumer<String> progress) {
-    // A change of accounts is a write that the revision does not show.
-    if (lastManifest(Comparator.comparingLong(BackupName::sequence))
-        .filter(last -> last.contents().authRevision() < draft.contents().authRevision())
-        .isPresent()) {
-      ancestors = ancestors.stream().map(Ancestor::diverged).toList();
-    }
+    long firstAuthRevision =
+        lastManifest(Comparator.comparingLong(BackupName::sequence))
+            .map(last -> last.notes().firstAuthRevision())
+            .orElse(draft.contents().authRevision());
     BackupManifest manifest =
         directory.publish(
             draft,
             lastSequence,
-            ancestors,
+            new BackupManifest.Notes(firstAuthRevision, branches),
             ProgressStream.begin(progress, "uploading revision " + draft.contents().revision()));
     lastSequence = manifest.backup().sequence();
     manifests.put(manifest.backup(), manifest);

@@ -14,7 +14,6 @@ import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
@@ -111,7 +110,7 @@ public record ClusterDirectory(Destination destination, String clusterId, int nu
   /// Takes the next free sequence number after `lastSequence`, then uploads the data, then the
   /// manifest.
   BackupManifest publish(
-      BackupDraft draft, long lastSequence, List<Ancestor> ancestors, IntConsumer percent) {
+      BackupDraft draft, long lastSequence, BackupManifest.Notes notes, IntConsumer percent) {
     MessageDigest digest = BackupFile.sha256();
     try (var data = new DigestInputStream(Files.newInputStream(draft.file()), digest)) {
       if (Files.size(draft.file()) > destination.maxObjectBytes()) {
@@ -120,12 +119,12 @@ public record ClusterDirectory(Destination destination, String clusterId, int nu
             "the backup is over %d GiB, the limit of an object in %s; use a directory instead"
                 .formatted(destination.maxObjectBytes() >> 30, uri()));
       }
-      BackupName name = takeName(draft, lastSequence);
+      BackupName name = takeName(draft, lastSequence, notes);
       var counted = new ProgressStream(data, name.sizeBytes(), percent);
       requireCreated(
           destination.create(name() + "/" + name.dataObject(), counted), name.dataObject());
       BackupManifest manifest =
-          draft.manifest(name, HexFormat.of().formatHex(digest.digest()), ancestors);
+          draft.manifest(name, HexFormat.of().formatHex(digest.digest()), notes);
       requireCreated(createText(name.manifestObject(), manifest.toJson()), name.manifestObject());
       return manifest;
     } catch (IOException e) {
@@ -133,12 +132,13 @@ public record ClusterDirectory(Destination destination, String clusterId, int nu
     }
   }
 
-  private BackupName takeName(BackupDraft draft, long lastSequence) throws IOException {
+  private BackupName takeName(BackupDraft draft, long lastSequence, BackupManifest.Notes notes)
+      throws IOException {
     // Equal content would count as this writer's own.
     String token = UUID.randomUUID().toString();
     for (long sequence = lastSequence + 1; sequence <= lastSequence + MAX_ATTEMPTS; sequence++) {
       BackupName name = draft.name(sequence, Files.size(draft.file()));
-      String intent = draft.manifest(name, token, List.of()).toJson();
+      String intent = draft.manifest(name, token, notes).toJson();
       if (createText(numbered(Catalog.SEQUENCE, sequence), intent)) {
         return name;
       }

@@ -11,14 +11,19 @@ import java.util.stream.Collectors;
 /// @param writer empty if the first backup named none
 /// @param site see [ArchiveWriter]
 /// @param backups in [BackupName#ORDER]
-/// @param ancestors as its last manifest lists them
+/// @param isDrill whether a person has said so. It never counts as the newest then.
+/// @param hasOwnAccounts whether users or roles have changed since its first backup
+/// @param branches as its last backup saw them
 public record Timeline(
     String clusterId,
     int number,
     String writer,
     String site,
     List<BackupName> backups,
-    List<Ancestor> ancestors) {
+    List<Ancestor> ancestors,
+    boolean isDrill,
+    boolean hasOwnAccounts,
+    Branches branches) {
 
   /// A cluster ID, and optionally the number of one of its timelines.
   public static final Pattern NAME = Pattern.compile("([0-9a-f]{1,16})(?:-([1-9]\\d{0,5}))?");
@@ -40,6 +45,15 @@ public record Timeline(
     return id() + "/" + sequence() + "/" + revision();
   }
 
+  /// Whether the clusters of two timelines cannot exist at once.
+  boolean sharesSiteWith(Timeline other) {
+    return sharesWriterWith(other) || (!site.isEmpty() && site.equals(other.site));
+  }
+
+  boolean sharesWriterWith(Timeline other) {
+    return !writer.isEmpty() && writer.equals(other.writer);
+  }
+
   /// The tags of the schedules that have made its backups.
   Set<String> owners() {
     return backups.stream()
@@ -50,15 +64,16 @@ public record Timeline(
 
   /// What a person needs to choose between timelines.
   String describe() {
-    return "%s (revision %d of %s%s)"
+    return "%s (revision %d of %s%s%s)"
         .formatted(
             id(),
             backups.getLast().revision(),
             backups.getLast().time(),
             ancestors.stream()
-                .filter(each -> each.basis() == Ancestor.Basis.COPIED)
+                .filter(Ancestor::isParent)
                 .findFirst()
                 .map(each -> ", copied from " + each.timeline())
-                .orElse(""));
+                .orElse(""),
+            isDrill ? ", a drill" : "");
   }
 }

@@ -11,10 +11,8 @@ import io.kvorum.node.backup.delta.DeltaChanges;
 import io.kvorum.node.backup.delta.DeltaReader;
 import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.ComposedBackup;
-import io.kvorum.node.etcdformat.KeyBucket;
 import io.kvorum.node.etcdformat.LeasesAndAccounts;
 import io.kvorum.node.etcdformat.SyncingOutput;
-import io.kvorum.node.etcdformat.bolt.BoltEntries;
 import io.kvorum.node.etcdformat.bolt.BoltFile;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -24,7 +22,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /// Turns a point of an archive into one checked file in etcd's format.
@@ -158,27 +155,6 @@ public final class Retrieval {
     }
     downloads.clear();
     return new Retrieved(file, route);
-  }
-
-  /// Passes on the key and value of each row of the target's history, oldest first.
-  public void forEachRow(ChainTarget target, BiConsumer<byte[], byte[]> receiver) {
-    try {
-      BackupChain.Route route = fetch(target);
-      List<Path> deltas = route.deltas().stream().map(this::file).toList();
-      try (BackupFile full = BackupFile.open(file(route.base()));
-          BoltEntries base = BoltFile.open(full).entries(KeyBucket.NAME);
-          var later = new DeltaChanges(deltas, route.base().revision(), target.revision())) {
-        for (BoltEntries rows : List.of(base, later)) {
-          while (rows.next()) {
-            receiver.accept(rows.key(), rows.value());
-          }
-        }
-      } catch (IOException e) {
-        throw ArchiveException.of(file(route.base()), e);
-      }
-    } finally {
-      downloads.clear();
-    }
   }
 
   private BackupChain.Route fetch(ChainTarget target) {

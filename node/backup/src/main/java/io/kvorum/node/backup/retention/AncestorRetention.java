@@ -28,7 +28,7 @@ public final class AncestorRetention {
       Predicate<Located> sound,
       RetentionPolicy policy,
       String owner) {
-    if (replaced.isEmpty()) {
+    if (replaced.isEmpty() || own.backups().isEmpty()) {
       return List.of();
     }
     var line = new ArrayList<>(replaced);

@@ -2,6 +2,7 @@ package io.kvorum.node.backup.retention;
 
 import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.backup.ArchiveException.Reason;
+import io.kvorum.node.backup.catalog.Ancestor;
 import io.kvorum.node.backup.catalog.BackupChain;
 import io.kvorum.node.backup.catalog.BackupName;
 import io.kvorum.node.backup.catalog.Catalog;
@@ -112,12 +113,21 @@ public record Pruner(Catalog catalog, Consumer<String> onDeleted) {
           backup
               .map(name -> !doomed.contains(name) && !kept.contains(name))
               .orElse(kept.isEmpty() || object.startsWith(Catalog.OWNER));
-      // A writer must not fall back to a timeline that it has forked from.
-      if (isLeftover && !(object.equals(Catalog.WRITER) && catalog.directory().number() > 1)) {
+      if (isLeftover && !isRecord(object)) {
         var _ = catalog.directory().delete(object);
       }
     }
     return deleted;
+  }
+
+  /// Whether an object outlasts the backups. Later timelines are linked through the ancestors, and
+  /// a writer must not fall back to a timeline that it has forked from.
+  private boolean isRecord(String object) {
+    return object.startsWith(Ancestor.DIRECTORY)
+        || (object.equals(Catalog.WRITER)
+            && (catalog.directory().number() > 1
+                || catalog.objects().keySet().stream()
+                    .anyMatch(each -> each.startsWith(Ancestor.DIRECTORY))));
   }
 
   private int deleteOrFail(Set<BackupName> doomed) {

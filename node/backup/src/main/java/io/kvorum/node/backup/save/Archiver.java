@@ -2,13 +2,13 @@ package io.kvorum.node.backup.save;
 
 import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.backup.WorkDirectory;
-import io.kvorum.node.backup.catalog.Ancestor;
 import io.kvorum.node.backup.catalog.Ancestry;
 import io.kvorum.node.backup.catalog.ArchiveListing;
 import io.kvorum.node.backup.catalog.ArchiveSummary;
 import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.backup.catalog.Catalog;
 import io.kvorum.node.backup.catalog.ClusterDirectory;
+import io.kvorum.node.backup.catalog.Parents;
 import io.kvorum.node.backup.catalog.Timeline;
 import io.kvorum.node.backup.destination.Destination;
 import io.kvorum.node.backup.destination.DestinationException;
@@ -64,6 +64,13 @@ public record Archiver(
       Function<ChainWriter, ChainWriter.Saved> step) {
     var listing = new ArchiveListing(destination);
     Ancestry all = listing.ancestry();
+    EpochHistory epochs = store.epochs();
+    var parents =
+        new Parents(
+            all,
+            request.writer(),
+            each -> continues(epochs, listing.catalog(each)),
+            clock.instant());
     Ancestry cluster = all.of(store.origin().clusterID());
     Timeline current = all.current(store.origin().clusterID(), request.writer());
     Timeline own =
@@ -71,17 +78,21 @@ public record Archiver(
             .saved()
             .filter(_ -> request.writer().id().isEmpty() && cluster.timelines().size() > 1)
             .sorted(Comparator.comparingInt(Timeline::number).reversed())
-            .filter(each -> continues(listing, each))
+            .filter(parents.isContinued())
             .findFirst()
             .orElse(current);
+    Timeline next = all.next(own.clusterId(), request.writer());
+    Function<Timeline, ChainWriter> open =
+        timeline -> {
+          Catalog catalog =
+              listing.open(timeline, request.writer().purpose(), parents.missing(timeline));
+          return new ChainWriter(
+              this, catalog, request, epochs, listing.ancestry().needsBackup(catalog.timeline()));
+        };
     try {
-      return run(listing, writer(listing, own, request), counts, step);
+      return run(listing, open.apply(parents.areOutdated(own) ? next : own), counts, step);
     } catch (ChainWriter.Forked _) {
-      return run(
-          listing,
-          writer(listing, all.next(own.clusterId(), request.writer()), request),
-          counts,
-          step);
+      return run(listing, open.apply(next), counts, step);
     }
   }
 
@@ -114,10 +125,16 @@ public record Archiver(
     Ancestry ancestry = listing.ancestry();
     Timeline own = catalog.timeline();
     List<Timeline> presumed = ancestry.presumedGone(own);
-    if (!presumed.isEmpty()) {
+    if (!presumed.isEmpty() && !own.isDrill()) {
       warnings.add(
           "retention spares the timelines that this cluster was copied from. To let it delete them, "
               + advice(presumed, own));
+    }
+    List<Timeline> living = ancestry.livingBranches(own);
+    if (!living.isEmpty()) {
+      warnings.add(
+          "a restore will ask which timeline to take while these copies are saved too: %s. If they are drills, say so there (--drill)"
+              .formatted(Ancestry.describe(living)));
     }
     List<Timeline> forks = ancestry.forks(own);
     return new BackupOutcome(
@@ -129,7 +146,7 @@ public record Archiver(
         own.id(),
         forks.isEmpty()
             ? ""
-            : "this cluster is saved in timeline %s, but the newest may be %s. If this cluster is not a drill and has the right data, give up those backups: %s"
+            : "this cluster is saved in timeline %s, but the newest may be %s. If this cluster is a drill, say so (--drill). If it has the right data, give up those backups: %s"
                 .formatted(own.id(), Ancestry.describe(forks), advice(ancestry.rivals(own), own)),
         warnings);
   }
@@ -144,44 +161,22 @@ public record Archiver(
             own.id());
   }
 
-  private ChainWriter writer(ArchiveListing listing, Timeline own, BackupRequest request) {
-    Ancestry ancestry = listing.ancestry();
-    List<Ancestor> ancestors =
-        ancestry.ancestors(
-            own,
-            request.writer(),
-            each -> listing.catalog(own).backups().isEmpty() && continues(listing, each),
-            clock.instant());
-    return new ChainWriter(
-        this, listing.open(own, ancestors), request, ancestry.needsBackup(own, ancestors));
+  /// Whether the store is known to have all writes of a timeline.
+  private boolean continues(EpochHistory epochs, Catalog other) {
+    boolean isByHand = other.timeline().writer().isEmpty();
+    return other
+        .lastUpload()
+        .flatMap(other::manifestOrDraft)
+        .map(last -> epochs.compare(last, isByHand, () -> compareSnapshot(last)))
+        .equals(Optional.of(Lineage.Verdict.MATCHES));
   }
 
-  /// Whether the store has all writes of a timeline. If that has no writer, its marks suffice.
-  private boolean continues(ArchiveListing listing, Timeline timeline) {
-    Catalog other = listing.catalog(timeline);
-    Optional<BackupManifest> newest = other.lastUpload().flatMap(other::manifestOrDraft);
-    Lineage.Verdict verdict =
-        newest.map(each -> Lineage.of(store, each.contents())).orElse(Lineage.Verdict.FORKED);
-    if (verdict == Lineage.Verdict.FORKED) {
-      return false;
-    }
-    if (!timeline.writer().isEmpty()) {
-      return testSnapshot(file -> continuity(other).continues(file, newest.orElseThrow()));
-    }
-    return verdict == Lineage.Verdict.MATCHES
-        || testSnapshot(file -> FullFile.read(file, newest).lineage() == Lineage.Verdict.MATCHES);
-  }
-
-  ContinuityCheck continuity(Catalog catalog) {
-    return new ContinuityCheck(catalog, Optional.of(store), work, progress);
-  }
-
-  boolean testSnapshot(Predicate<Path> test) {
+  private Lineage.Verdict compareSnapshot(BackupManifest backup) {
     Path file = work.newPath("compared.db");
     store.saveSnapshot(file);
-    boolean passes = test.test(file);
+    Lineage.Verdict verdict = FullFile.read(file, Optional.of(backup)).lineage();
     WorkDirectory.remove(file);
-    return passes;
+    return verdict;
   }
 
   /// A full destination is pruned although the run fails. If retention waited for a success, a

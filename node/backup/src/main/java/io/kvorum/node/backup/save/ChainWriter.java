@@ -14,12 +14,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.BooleanSupplier;
 
 /// Adds full backups and deltas to the newest chain, or starts a new one.
 ///
+/// @param epochs the store's, from before the run read any data
 /// @param needsBackup whether to save a delta even if nothing has changed
-record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, boolean needsBackup) {
+record ChainWriter(
+    Archiver archiver,
+    Catalog catalog,
+    BackupRequest request,
+    EpochHistory epochs,
+    boolean needsBackup) {
 
   /// The store may lack writes that the timeline holds, so it must go on in a new one.
   static final class Forked extends RuntimeException {
@@ -37,7 +42,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
   private sealed interface Extension {
     record Done(BackupManifest last, boolean made) implements Extension {}
 
-    record Rejected(Lineage.Verdict verdict) implements Extension {}
+    record Rejected(String gap) implements Extension {}
   }
 
   /// Saves what has changed: as deltas if it can, else as a full backup.
@@ -50,21 +55,15 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
             case Extension.Done(BackupManifest last, boolean made) ->
                 new Saved(
                     made ? last : head.newest(), made, last.backup().revision(), "", List.of());
-            case Extension.Rejected(Lineage.Verdict verdict) ->
-                saveFull(ChainHead.of(catalog), labels, gap(verdict, head.newest()));
+            case Extension.Rejected(String gap) -> saveFull(ChainHead.of(catalog), labels, gap);
           };
     };
   }
 
-  private static String gap(Lineage.Verdict verdict, BackupManifest newest) {
-    return switch (verdict) {
-      case FORKED -> throw new Forked();
-      case UNSUPPORTED -> "the store cannot send its changes, as with etcd";
-      case UNKNOWN, MATCHES ->
-          ("the store has compacted its history since revision %d, or has other users or roles;"
-                  + " to keep history, back up more often, or let it hold more (--hold-bytes)")
-              .formatted(newest.backup().revision());
-    };
+  private static String compacted(BackupManifest newest) {
+    return ("the store has compacted its history since revision %d; to keep history, back up more"
+            + " often, or let it hold more (--hold-bytes)")
+        .formatted(newest.backup().revision());
   }
 
   /// Saves a full backup. If the chain has deltas, they go on across it.
@@ -74,6 +73,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
     if (!(head instanceof ChainHead.Sound before)
         || before.newest().backup().chain() != full.backup().backup().chain()
         || before.starts().getFirst().backup().revision() >= full.backup().backup().revision()
+        || epochs.end() == null
         || (before.lastDelta().isEmpty() && request.holdBytes() == 0)) {
       return full;
     }
@@ -88,8 +88,10 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
       }
       // The next delta will start at the full backup, so only this run can tell of the gap.
       boolean isLost =
-          request.holdBytes() > 0 && lineage(before.newest()) == Lineage.Verdict.UNKNOWN;
-      String gap = isLost ? gap(Lineage.Verdict.UNKNOWN, before.newest()) : "";
+          request.holdBytes() > 0
+              && archiver.store().changes(before.newest().backup().revision() + 1, 1, _ -> false)
+                  == LiveStore.ChangesOutcome.COMPACTED;
+      String gap = isLost ? compacted(before.newest()) : "";
       return new Saved(full.backup(), true, full.holdFrom(), gap, List.of());
     } catch (ArchiveException | DestinationException e) {
       String warning = "the changes before the full backup are not saved yet: " + e.getMessage();
@@ -116,17 +118,14 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
     maybeHoldMeanwhile();
     archiver.store().saveSnapshot(file);
     archiver.progress().accept("checking the snapshot");
-    // A writer needs proof against the last upload itself.
-    boolean needsProof = catalog.lastUpload().isPresent() && !catalog.timeline().writer().isEmpty();
-    Optional<BackupManifest> newest =
-        needsProof
-            ? catalog.lastUpload().flatMap(catalog::manifestOrDraft)
-            : catalog.lastManifest(BackupName.ORDER);
+    Optional<BackupManifest> newest = lastSaved();
     FullFile full = FullFile.read(file, newest);
     long revision = full.contents().revision();
     // A broken chain holds writes too, and names tell of them without a manifest.
     if (revision < catalog.timeline().revision()
-        || newest.map(each -> isFork(file, full, each)).orElse(needsProof)) {
+        || newest
+            .map(each -> epochs.compare(each, isByHand(), full::lineage) == Lineage.Verdict.FORKED)
+            .orElse(!isByHand() && catalog.lastUpload().isPresent())) {
       WorkDirectory.remove(file);
       throw new Forked();
     }
@@ -142,44 +141,28 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
   }
 
   /// Places a first hold, since a compaction during a long upload would leave nothing to continue
-  /// from. It names no timeline, because the store may not continue this one.
+  /// from.
   private void maybeHoldMeanwhile() {
     LiveStore store = archiver.store();
     if (request.holdBytes() > 0 && store.holds(catalog.directory()).isEmpty()) {
       try {
-        store.hold(catalog.directory().withNumber(0), store.revision(), request.holdBytes());
+        store.hold(catalog.directory(), store.revision(), request.holdBytes());
       } catch (ArchiveException _) {
         // The hold after the backup will fail too, and warns.
       }
     }
   }
 
-  /// The file may lack compacted changes that the store still holds.
-  private boolean isFork(Path file, FullFile full, BackupManifest newest) {
-    return full.lineage() == Lineage.Verdict.FORKED
-        || lineage(newest) == Lineage.Verdict.FORKED
-        || !mayContinue(newest, () -> archiver.continuity(catalog).continues(file, newest));
+  /// The manifest that the store must continue. For a writer that is the last upload's, even if it
+  /// was never finished.
+  private Optional<BackupManifest> lastSaved() {
+    return isByHand()
+        ? catalog.lastManifest(BackupName.ORDER)
+        : catalog.lastUpload().flatMap(catalog::manifestOrDraft);
   }
 
-  /// Only a witness or a proof tells the store from old volumes. A timeline without a writer needs
-  /// neither.
-  private boolean mayContinue(BackupManifest backup, BooleanSupplier continuity) {
-    if (catalog.timeline().writer().isEmpty()) {
-      return true;
-    }
-    boolean sharesWitness =
-        request.writer().witnesses().stream().anyMatch(backup.store()::wasSeenBy);
-    Optional<Instant> start = sharesWitness ? archiver.store().startTime() : Optional.empty();
-    if (start.isEmpty()) {
-      return continuity.getAsBoolean();
-    }
-    // A run may wait or be retried for long, and the volumes may be exchanged meanwhile.
-    if (start.orElseThrow().isAfter(request.writer().witnessedAt()) && !continuity.getAsBoolean()) {
-      throw new ArchiveException(
-          ArchiveException.Reason.STORE_UNAVAILABLE,
-          "the member has restarted since this run was created; start a new one");
-    }
-    return true;
+  private boolean isByHand() {
+    return catalog.timeline().writer().isEmpty();
   }
 
   /// The member's time, so that all times of a chain are the cluster's own. etcd does not tell it.
@@ -200,32 +183,26 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
     return told.isEmpty() ? archiver.clock().instant() : told.getFirst();
   }
 
+  /// Saves deltas if the epochs prove that the store continues the chain. Otherwise a full backup
+  /// decides whether it has forked.
   private Extension extend(ChainHead.Sound head, BackupManifest.Labels labels) {
-    BackupName last = catalog.lastUpload().orElseThrow();
-    if (!catalog.timeline().writer().isEmpty()) {
-      Lineage.Verdict verdict =
-          catalog.manifestOrDraft(last).map(this::prove).orElse(Lineage.Verdict.UNKNOWN);
-      if (verdict != Lineage.Verdict.MATCHES) {
-        return new Extension.Rejected(verdict);
-      }
+    if (epochs.end() == null) {
+      return new Extension.Rejected("the store cannot send its changes, as with etcd");
     }
-    Extension extension = new Extension.Rejected(Lineage.Verdict.UNKNOWN);
+    if (lastSaved().filter(this::continues).isEmpty()) {
+      return new Extension.Rejected("the store has been restored since the last backup");
+    }
+    Extension extension = new Extension.Rejected(compacted(head.newest()));
     for (BackupManifest start : head.starts()) {
-      if (extension.equals(new Extension.Rejected(Lineage.Verdict.UNKNOWN))) {
+      if (extension instanceof Extension.Rejected) {
         extension = extend(start, head.newest(), labels);
       }
     }
     return extension;
   }
 
-  /// Takes a match for a fork, unless a witness or a proof confirms it.
-  private Lineage.Verdict prove(BackupManifest backup) {
-    Lineage.Verdict verdict = lineage(backup);
-    BooleanSupplier continuity =
-        () -> archiver.testSnapshot(file -> archiver.continuity(catalog).continues(file, backup));
-    return verdict != Lineage.Verdict.MATCHES || mayContinue(backup, continuity)
-        ? verdict
-        : Lineage.Verdict.FORKED;
+  private boolean continues(BackupManifest backup) {
+    return epochs.continuity(backup.store().position()) == EpochHistory.Continuity.CONTINUES;
   }
 
   /// Saves deltas from `start` up to the revision that the store has now.
@@ -234,21 +211,15 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
     BackupManifest last = start;
     long goal = Long.MAX_VALUE;
     while (last.backup().revision() < goal) {
-      Lineage.Verdict verdict = lineage(last, newest);
-      if (verdict != Lineage.Verdict.MATCHES) {
-        return new Extension.Rejected(verdict);
-      }
       Path file = archiver.work().newPath("delta.gz");
       DeltaReceiver.Received delta =
           new DeltaReceiver(last.contents())
               .receive(archiver.store(), request.deltaBytes(), file)
               .orElse(null);
       if (delta == null) {
-        return new Extension.Rejected(Lineage.Verdict.UNKNOWN);
+        return new Extension.Rejected(compacted(newest));
       }
-      if (!needsBackup
-          && !hasOnlyNewWitnesses(newest)
-          && changesNothing(delta.contents(), newest.contents())) {
+      if (!needsBackup && changesNothing(delta.contents(), newest.contents())) {
         return new Extension.Done(last, false);
       }
       goal = Math.min(goal, delta.contents().stateRevision());
@@ -268,24 +239,6 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
     return new Extension.Done(last, true);
   }
 
-  /// The store must continue both, since it may have forked between them.
-  private Lineage.Verdict lineage(BackupManifest last, BackupManifest newest) {
-    Lineage.Verdict verdict = lineage(last);
-    return verdict == Lineage.Verdict.MATCHES && newest.backup().isAfter(last.backup())
-        ? lineage(newest)
-        : verdict;
-  }
-
-  private Lineage.Verdict lineage(BackupManifest backup) {
-    return Lineage.of(archiver.store(), backup.contents());
-  }
-
-  /// Even an idle store saves them, or each of its runs would need a proof.
-  private boolean hasOnlyNewWitnesses(BackupManifest newest) {
-    List<String> present = request.writer().witnesses();
-    return !present.isEmpty() && present.stream().noneMatch(newest.store()::wasSeenBy);
-  }
-
   private static boolean changesNothing(
       BackupManifest.Contents delta, BackupManifest.Contents newest) {
     return delta.afterRevision() == delta.revision()
@@ -294,8 +247,17 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
         && delta.compactRevision() <= Math.max(0, newest.compactRevision());
   }
 
+  /// The origin of data that the run has just read. Its position is read afterwards, so it is at or
+  /// beyond that data.
   BackupManifest.Origin origin() {
-    return archiver.store().origin().seenBy(request.writer().witnesses());
+    EpochHistory present = archiver.store().epochs();
+    if (epochs.end() != null
+        && present.continuity(epochs.end()) != EpochHistory.Continuity.CONTINUES) {
+      throw new ArchiveException(
+          ArchiveException.Reason.STORE_UNAVAILABLE,
+          "the member has got older data during this run; try again");
+    }
+    return archiver.store().origin().at(present.end());
   }
 
   BackupManifest publish(BackupDraft draft) {

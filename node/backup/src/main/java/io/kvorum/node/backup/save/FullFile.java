@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BiConsumer;
 
 /// What one pass over a local full backup finds.
 ///
@@ -24,15 +23,8 @@ record FullFile(BackupManifest.Contents contents, Lineage.Verdict lineage) {
 
   /// Reads a file, and compares it with an earlier backup if there is one.
   static FullFile read(Path path, Optional<BackupManifest> earlier) {
-    return read(path, earlier, (_, _) -> {});
-  }
-
-  /// Also passes on the key and value of each row of the history.
-  static FullFile read(
-      Path path, Optional<BackupManifest> earlier, BiConsumer<byte[], byte[]> receiver) {
     try (BackupFile file = BackupFile.open(path)) {
-      return read(
-          BoltFile.open(file), earlier.map(manifest -> new Lineage(manifest.contents())), receiver);
+      return read(BoltFile.open(file), earlier.map(manifest -> new Lineage(manifest.contents())));
     } catch (IOException e) {
       throw ArchiveException.of(path, e);
     } catch (DamagedBackupException | DamagedBoltException e) {
@@ -44,8 +36,7 @@ record FullFile(BackupManifest.Contents contents, Lineage.Verdict lineage) {
     }
   }
 
-  private static FullFile read(
-      BoltFile file, Optional<Lineage> lineage, BiConsumer<byte[], byte[]> receiver) {
+  private static FullFile read(BoltFile file, Optional<Lineage> lineage) {
     var contents = new BackupContents(file);
     contents.requireKeys();
     long compactRevision = contents.compaction().scheduled();
@@ -56,7 +47,7 @@ record FullFile(BackupManifest.Contents contents, Lineage.Verdict lineage) {
       while (rows.next()) {
         revision = Math.max(revision, KeyBucket.revision(rows.key()));
         last.add(rows.key(), rows.value());
-        receiver.accept(rows.key(), rows.value());
+
         comparing = comparing && lineage.orElseThrow().add(rows.key(), rows.value());
       }
     }

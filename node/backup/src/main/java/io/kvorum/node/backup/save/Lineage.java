@@ -3,15 +3,11 @@ package io.kvorum.node.backup.save;
 import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.etcdformat.KeyBucket;
 import io.kvorum.node.etcdformat.LeasesAndAccounts;
-import io.kvorum.node.proto.archive.BackupRow;
-import io.kvorum.node.proto.archive.ChangesResponse;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Set;
-import java.util.TreeSet;
 
-/// Finds most forks cheaply, by comparing a backup's last changes with a history. A match is no
-/// proof: that takes a witness or a [ContinuityCheck].
+/// Finds most forks of a store without epochs, by comparing a backup's last changes with a
+/// snapshot. A match is no proof.
 ///
 /// The cluster's ID does not tell. A store that is restored with the same token, forced into a new
 /// cluster, or wiped and formed again keeps its ID and uses the same revisions for other changes.
@@ -22,10 +18,8 @@ final class Lineage {
     /// The history has the backup's end, and nothing that differs.
     MATCHES,
     FORKED,
-    /// The changes to compare are compacted, or the accounts are in doubt.
-    UNKNOWN,
-    /// The store sends no changes.
-    UNSUPPORTED
+    /// The changes to compare are compacted.
+    UNKNOWN
   }
 
   private final BackupManifest.Contents backup;
@@ -34,7 +28,7 @@ final class Lineage {
   private final long firstPosition;
 
   private boolean differs;
-  private boolean hasOtherAccounts;
+
   private boolean hasChangeAtEnd;
 
   Lineage(BackupManifest.Contents backup) {
@@ -45,66 +39,13 @@ final class Lineage {
     firstPosition = none ? 0 : LastChanges.position(backup.lastChanges().getFirst());
   }
 
-  /// Compares a running store with a backup, as far back as the store can still read.
-  static Verdict of(LiveStore store, BackupManifest.Contents backup) {
-    var lineage = new Lineage(backup);
-    if (backup.authRevision() > 1) {
-      lineage.readAccounts(store);
-    }
-    if (lineage.differs) {
-      return Verdict.FORKED;
-    }
-    var starts = new TreeSet<>(Set.of(backup.revision()));
-    backup.lastChanges().forEach(mark -> starts.add(LastChanges.revision(mark)));
-    for (long first : starts) {
-      LiveStore.ChangesOutcome outcome = store.changes(first, 0, lineage::add);
-      if (outcome == LiveStore.ChangesOutcome.SENT) {
-        return lineage.verdict(first);
-      }
-      if (outcome != LiveStore.ChangesOutcome.COMPACTED) {
-        return outcome == LiveStore.ChangesOutcome.FUTURE ? Verdict.FORKED : Verdict.UNSUPPORTED;
-      }
-    }
-    return Verdict.UNKNOWN;
-  }
-
-  private void readAccounts(LiveStore store) {
-    var rows = new ArrayList<BackupRow>();
-    var _ =
-        store.changes(
-            store.revision() + 1,
-            1,
-            message -> {
-              rows.addAll(message.getRowsList());
-              return true;
-            });
-    if (!rows.isEmpty()) {
-      compareAccounts(new LeasesAndAccounts(rows));
-    }
-  }
-
-  /// Old volumes may lack only the deletion of a user. Other accounts at the same auth revision
-  /// prove no fork, because a standby may copy them from its source.
+  /// Old volumes may lack only the deletion of a user.
   void compareAccounts(LeasesAndAccounts state) {
     long authRevision = state.authRevision().orElse(1L);
-    differs |= authRevision < backup.authRevision();
-    hasOtherAccounts =
-        authRevision == backup.authRevision()
-            && !state.accountsSha256().equals(backup.accountsSha256());
-  }
-
-  /// Compares the rows of a message, and returns whether more are needed.
-  private boolean add(ChangesResponse message) {
-    if (message.hasHeader()) {
-      reaches(message.getHeader().getRevision());
-    }
-    for (BackupRow row : message.getRowsList()) {
-      if (!row.getBucket().equals(KeyBucket.NAME)
-          || !add(row.getKey().toByteArray(), row.getValue().toByteArray())) {
-        return false;
-      }
-    }
-    return true;
+    differs |=
+        authRevision < backup.authRevision()
+            || (authRevision == backup.authRevision()
+                && !state.accountsSha256().equals(backup.accountsSha256()));
   }
 
   /// Notes the history's newest revision.
@@ -151,6 +92,6 @@ final class Lineage {
     boolean hasAll = unseen.isEmpty() && completeFrom <= backup.compactRevision() + 1;
     // etcd may have compacted the backup's last deletion. No change can be compared with that.
     boolean endsAlike = !hasChangeAtEnd && (completeFrom <= backup.revision() || hasAll);
-    return !hasOtherAccounts && (hasLast || endsAlike) ? Verdict.MATCHES : Verdict.UNKNOWN;
+    return hasLast || endsAlike ? Verdict.MATCHES : Verdict.UNKNOWN;
   }
 }

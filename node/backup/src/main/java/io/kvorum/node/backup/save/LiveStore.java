@@ -4,7 +4,6 @@ import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.backup.catalog.ClusterDirectory;
 import io.kvorum.node.proto.archive.ChangesResponse;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -32,8 +31,7 @@ public interface LiveStore {
 
   long revision();
 
-  /// When the member's process started. Empty if it does not tell.
-  Optional<Instant> startTime();
+  EpochHistory epochs();
 
   /// Saves a snapshot, and checks the hash at its end.
   void saveSnapshot(Path file);

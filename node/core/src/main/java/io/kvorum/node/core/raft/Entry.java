@@ -1,7 +1,9 @@
 package io.kvorum.node.core.raft;
 
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import java.util.OptionalLong;
 
 /// One entry of the replicated log.
 ///
@@ -14,9 +16,22 @@ public record Entry(long term, long index, EntryType type, byte[] data) {
   /// The approximate overhead of an entry on disk and on the wire. It counts against byte limits.
   private static final int OVERHEAD_BYTES = 24;
 
-  /// A new leader's first entry.
+  /// A leader's first entry, which names its epoch.
+  public static Entry first(long term, long index, long epochId) {
+    return new Entry(
+        term, index, EntryType.EMPTY, ByteBuffer.allocate(Long.BYTES).putLong(epochId).array());
+  }
+
+  /// A leader's first entry that names no epoch.
   public static Entry empty(long term, long index) {
     return new Entry(term, index, EntryType.EMPTY, NO_DATA);
+  }
+
+  /// The ID of the epoch that begins with this entry, if any.
+  public OptionalLong epochId() {
+    return type == EntryType.EMPTY && data.length == Long.BYTES
+        ? OptionalLong.of(ByteBuffer.wrap(data).getLong())
+        : OptionalLong.empty();
   }
 
   public LogPosition position() {

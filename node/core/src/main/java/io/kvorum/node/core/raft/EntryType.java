@@ -5,7 +5,7 @@ import io.kvorum.node.core.invariant.Invariant;
 /// The kind of an entry. The codes are part of the disk and wire formats.
 
 public enum EntryType {
-  /// A new leader's first entry. It has no content and commits the entries of earlier terms.
+  /// A new leader's first entry. It names its epoch, and commits the entries of earlier terms.
   EMPTY(0),
   /// A command of the state machine.
   COMMAND(1),

@@ -67,7 +67,7 @@ final class Leader implements Role {
   }
 
   void begin() {
-    log.append(Entry.empty(raft.term(), firstOwnIndex));
+    log.append(raft.firstEntry(firstOwnIndex));
   }
 
   @Override

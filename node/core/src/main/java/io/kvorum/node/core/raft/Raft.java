@@ -3,6 +3,7 @@ package io.kvorum.node.core.raft;
 import io.kvorum.node.core.invariant.Invariant;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +34,8 @@ public final class Raft {
   private long lastReady;
   private List<MemberId> degraded = List.of();
 
+  private OptionalLong epochBase = OptionalLong.empty();
+
   /// The hard state last passed to the log stage.
   private HardState issuedHardState;
 
@@ -50,6 +53,20 @@ public final class Raft {
     issuedHardState = restored.hardState();
     role = new Follower(this, MemberId.NONE);
     announced = leadership();
+  }
+
+  /// Makes this member name the epochs that it leads. Call it before the first tick or campaign.
+  ///
+  /// @param base a random number that no other process has
+  public void nameEpochs(long base) {
+    epochBase = OptionalLong.of(base);
+  }
+
+  /// This member's first entry as the leader of the present term.
+  Entry firstEntry(long index) {
+    return epochBase.isPresent()
+        ? Entry.first(term, index, epochBase.getAsLong() + term)
+        : Entry.empty(term, index);
   }
 
   /// Advances the clock by one tick. The driver calls it at a steady pace and skips missed ticks,

@@ -118,7 +118,10 @@ public final class EntryApplier {
 
     Committed read(Entry entry) {
       return switch (entry.type()) {
-        case EMPTY -> with(entry, List.of());
+        case EMPTY ->
+            entry.epochId().isPresent()
+                ? new Committed.EpochEntry(entry.index(), entry.term(), entry.epochId().getAsLong())
+                : with(entry, List.of());
         case COMMAND ->
             isOfMembers(entry.data()) && !maybeFollow(entry.data())
                 ? with(entry, List.of())

@@ -2,6 +2,7 @@ package io.kvorum.node.datadir.offline;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.core.kv.model.Alarm;
+import io.kvorum.node.core.kv.model.Epoch;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.MemberId;
@@ -37,7 +38,9 @@ public final class Inspection {
       Path dataDirectory, Path logDirectory, Path workDirectory, boolean hashes) {}
 
   /// A member, and the backup that was made of it.
-  public record Saved(MemberSummary member, SavedBackup backup) {
+  ///
+  /// @param epochs the last one ends with the member's log
+  public record Saved(MemberSummary member, List<Epoch> epochs, SavedBackup backup) {
     /// The size in it is the backup's.
     public ObjectNode json() {
       return member.json().put("sizeBytes", backup.sizeBytes()).put("sha256", backup.sha256());
@@ -77,7 +80,11 @@ public final class Inspection {
       return ReplayedMember.read(
           new ReplayedMember.Source(directory, false, work),
           progress,
-          member -> new Saved(describe(member), SavedBackup.write(member.view(), file, progress)));
+          member ->
+              new Saved(
+                  describe(member),
+                  member.view().archive().epochs(),
+                  SavedBackup.write(member.view(), file, progress)));
     }
   }
 

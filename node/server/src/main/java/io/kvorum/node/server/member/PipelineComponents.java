@@ -138,6 +138,7 @@ final class PipelineComponents {
             storage.recovered.restored(),
             storage.recovered.log().log(),
             new SplittableRandom(new SecureRandom().nextLong()));
+    consensus.nameEpochs(new SecureRandom().nextLong());
     if (storage.recovered.cluster().membership().voters().equals(List.of(local.self))) {
       consensus.campaign();
     }

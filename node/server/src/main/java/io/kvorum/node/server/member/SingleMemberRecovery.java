@@ -4,7 +4,6 @@ import io.kvorum.node.core.log.Log;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.EntryType;
 import io.kvorum.node.core.raft.HardState;
-import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.ForceNewCluster;
@@ -13,8 +12,10 @@ import io.kvorum.node.server.api.PeerUrls;
 import io.kvorum.node.server.cluster.peer.ClusterProbe.Answer;
 import io.kvorum.node.server.cluster.peer.GrpcClusterProbe;
 import io.kvorum.node.server.config.MemberConfig;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,14 +58,15 @@ final class SingleMemberRecovery {
       }
     }
     long term = before.term() + 1;
+    // These entries must not lengthen the last leader's epoch.
+    Entry first = Entry.first(term, log.lastIndex() + 1, new SecureRandom().nextLong());
     List<Entry> departures =
-        ForceNewCluster.of(
-            self, cluster, changesAfter(applied), new LogPosition(term, log.lastIndex()));
+        ForceNewCluster.of(self, cluster, changesAfter(applied), first.position());
     if (departures.isEmpty()) {
       return before;
     }
     var after = new HardState(term, self, departures.getLast().index());
-    log.append(departures, after);
+    log.append(Stream.concat(Stream.of(first), departures.stream()).toList(), after);
     log.sync();
     LOG.warn(
         "this member now forms a one-member cluster; remove --force-new-cluster"

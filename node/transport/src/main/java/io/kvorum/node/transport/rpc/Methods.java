@@ -136,6 +136,7 @@ public final class Methods {
         Hold                  ROOT     no   COUNT    FORWARD
         Holds                 ROOT     no   REPEAT   FORWARD
         Clock                 USER     no   COUNT    FORWARD
+        Epochs                ROOT     no   REPEAT   FORWARD
       kvorum.Standby
         Get                   ROOT     no   REPEAT   FORWARD
         Update                ROOT     no   COUNT    CLEAR

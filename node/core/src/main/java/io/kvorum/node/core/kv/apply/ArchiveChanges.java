@@ -1,6 +1,7 @@
 package io.kvorum.node.core.kv.apply;
 
 import io.kvorum.node.core.kv.model.ArchiveCommand;
+import io.kvorum.node.core.kv.model.Epoch;
 import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.TimeSample;
@@ -13,7 +14,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Applies the commands of the revision clock and of holds, within one batch.
+/// Applies the commands of the revision clock and of holds, and notes epochs, within one batch.
 final class ArchiveChanges {
   /// Sound clocks differ by less than this. A sample that is further back proves the last ones
   /// wrong.
@@ -27,6 +28,7 @@ final class ArchiveChanges {
   private @Nullable List<Hold> holds;
 
   private @Nullable TimeSample newest;
+  private @Nullable List<Epoch> epochs;
 
   ArchiveChanges(Workspace workspace) {
     this.workspace = workspace;
@@ -42,6 +44,17 @@ final class ArchiveChanges {
                   .filter(hold -> !hold.archive().equals(archive) || hold.firstRevision() > upTo),
               state);
     };
+  }
+
+  /// Adds an epoch, and forgets the oldest if there are too many.
+  Outcome begin(Epoch epoch, AppliedState state) {
+    List<Epoch> before = epochs != null ? epochs : ArchiveRows.epochs(workspace.stored());
+    epochs =
+        Stream.concat(before.stream(), Stream.of(epoch))
+            .skip(Math.max(0, before.size() + 1 - Epoch.MAX_EPOCHS))
+            .toList();
+    ArchiveRows.putEpochs(workspace.batch(), epochs);
+    return new Outcome.Recorded(state.revision());
   }
 
   /// Keeps the samples in order of both revision and time. A later time is always a true claim, so

@@ -11,6 +11,7 @@ import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.AuthRejection;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Epoch;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.Lease;
@@ -143,6 +144,8 @@ final class CommandApplier implements Access.Leases {
   private Outcome apply(Committed entry) {
     return switch (entry) {
       case Committed.RecordsEntry(_, _, List<RecordChange> changes) -> change(changes);
+      case Committed.EpochEntry(long index, _, long id) ->
+          archive.begin(new Epoch(id, index), state);
       case Committed.CommandEntry command -> {
         int required = CommandCodec.formatVersion(command.data());
         if (required > state.featureLevel()) {

@@ -14,8 +14,11 @@ public sealed interface Committed {
   @SuppressWarnings("ArrayRecordComponent")
   record CommandEntry(long index, long term, byte[] data) implements Committed {}
 
-  /// An entry that the replica has interpreted, such as a new leader's empty entry or a membership
-  /// change. It advances the applied index and changes the named records atomically.
+  /// A leader's first entry.
+  record EpochEntry(long index, long term, long epochId) implements Committed {}
+
+  /// An entry that the replica has interpreted, such as a membership change. It advances the
+  /// applied index and changes the named records atomically.
   record RecordsEntry(long index, long term, List<RecordChange> changes) implements Committed {
 
     public RecordsEntry {

@@ -1,5 +1,6 @@
 package io.kvorum.node.core.kv.read;
 
+import io.kvorum.node.core.kv.model.Epoch;
 import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.TimeSample;
@@ -12,8 +13,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// What incremental backups read from a view: changes, holds and the revision clock. It is valid
-/// while its view is open.
+/// What incremental backups read from a view: changes, epochs, holds and the revision clock. It is
+/// valid while its view is open.
 public final class ArchiveView {
   private final KvStore.Reader reader;
   private final AppliedState state;
@@ -38,6 +39,11 @@ public final class ArchiveView {
   /// Iterates over every change from a revision that is not rejected. Close it before the view.
   public HistoryWalk changes(long firstRevision) {
     return HistoryWalk.from(reader, firstRevision, 0);
+  }
+
+  /// The last epochs, oldest first. The newest lasts up to the view's applied index.
+  public List<Epoch> epochs() {
+    return ArchiveRows.epochs(reader);
   }
 
   /// The replicated holds, sorted by archive.

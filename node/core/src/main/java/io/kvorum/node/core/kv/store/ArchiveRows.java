@@ -2,6 +2,7 @@ package io.kvorum.node.core.kv.store;
 
 import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.codec.ByteWriter;
+import io.kvorum.node.core.kv.model.Epoch;
 import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.TimeSample;
 import io.kvorum.node.core.kv.store.KvStore.Space;
@@ -9,19 +10,40 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// The rows of holds and of the revision clock. They are in META.
+/// The rows of epochs, of holds and of the revision clock. They are in META.
 ///
 /// | letter | name | value |
 /// |---|---|---|
+/// | `E` | | the list of epochs |
 /// | `L` | | the list of holds |
 /// | `N` | | revision and time of the newest sample; compaction leaves it |
 /// | `T` | revision (8) | the time of a sample |
 public final class ArchiveRows {
+  private static final byte[] EPOCHS = Rows.meta('E', Rows.NOTHING);
   private static final byte[] HOLDS = Rows.meta('L', Rows.NOTHING);
   private static final byte[] NEWEST_SAMPLE = Rows.meta('N', Rows.NOTHING);
   private static final int INITIAL_BYTES = 32;
 
   private ArchiveRows() {}
+
+  /// The last epochs, oldest first.
+  public static List<Epoch> epochs(KvStore.Reader reader) {
+    byte[] row = reader.get(Space.META, EPOCHS);
+    var epochs = new ArrayList<Epoch>();
+    if (row != null) {
+      var fields = new ByteReader(row);
+      while (fields.position() < row.length) {
+        epochs.add(new Epoch(fields.i64(), fields.i64()));
+      }
+    }
+    return List.copyOf(epochs);
+  }
+
+  public static void putEpochs(KvStore.Batch batch, List<Epoch> epochs) {
+    var row = new ByteWriter(2 * Long.BYTES * epochs.size());
+    epochs.forEach(epoch -> row.i64(epoch.id()).i64(epoch.firstIndex()));
+    batch.put(Space.META, EPOCHS, row.toArray());
+  }
 
   /// The replicated holds, sorted by archive.
   public static List<Hold> holds(KvStore.Reader reader) {

@@ -7,13 +7,16 @@ import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.ArchiveCommand;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Epoch;
 import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.TimeSample;
 import io.kvorum.node.core.kv.read.ArchiveView;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.Rows;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -31,6 +34,28 @@ final class ArchiveChangesTest {
     for (int i = 0; i < 20; i++) {
       apply(Command.Put.of(Bytes.utf8("k"), Bytes.utf8("v".repeat(100))));
     }
+  }
+
+  @Test
+  void epochs_areBounded_andChangeNoRevision() {
+    long first = kv.appliedIndex() + 1;
+    List<Epoch> all =
+        LongStream.rangeClosed(0, Epoch.MAX_EPOCHS)
+            .mapToObj(i -> new Epoch(-i, first + i))
+            .toList();
+
+    for (List<Epoch> batch : List.of(all.subList(0, 2), all.subList(2, all.size()))) {
+      Applied applied =
+          kv.apply(
+              batch.stream()
+                  .<Committed>map(each -> new Committed.EpochEntry(each.firstIndex(), 1, each.id()))
+                  .toList());
+      try (ReadView view = applied.view()) {
+        assertThat(view.revision()).isEqualTo(21);
+      }
+    }
+
+    assertThat(archive().epochs()).isEqualTo(all.subList(1, all.size()));
   }
 
   @Test

@@ -43,6 +43,7 @@ public final class AdminPort implements ServerInterceptor {
           "etcdserverpb.Maintenance/HashKV",
           "etcdserverpb.Maintenance/Snapshot",
           "kvorum.Archive/Changes",
+          "kvorum.Archive/Epochs",
           "kvorum.Archive/Hold",
           "kvorum.Archive/Holds");
 

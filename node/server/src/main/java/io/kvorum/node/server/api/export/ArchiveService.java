@@ -4,6 +4,7 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.kv.model.ArchiveCommand;
+import io.kvorum.node.core.kv.model.Epoch;
 import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.ReadView;
@@ -15,6 +16,8 @@ import io.kvorum.node.proto.archive.ChangesResponse;
 import io.kvorum.node.proto.archive.ClockRequest;
 import io.kvorum.node.proto.archive.ClockResponse;
 import io.kvorum.node.proto.archive.ClockSample;
+import io.kvorum.node.proto.archive.EpochsRequest;
+import io.kvorum.node.proto.archive.EpochsResponse;
 import io.kvorum.node.proto.archive.HoldRequest;
 import io.kvorum.node.proto.archive.HoldResponse;
 import io.kvorum.node.proto.archive.HoldsRequest;
@@ -132,6 +135,20 @@ public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
             .sampleOf(revision)
             .ifPresent(
                 sample -> sent.setRevision(sample.revision()).setUnixMillis(sample.unixMillis()));
+      }
+    }
+    client.onNext(response.build());
+    client.onCompleted();
+  }
+
+  /// Answered without a quorum.
+  @Override
+  public void epochs(EpochsRequest request, StreamObserver<EpochsResponse> client) {
+    var response = EpochsResponse.newBuilder();
+    try (ReadView view = backend.retainView()) {
+      response.setHeader(backend.header(view.revision())).setAppliedIndex(view.appliedIndex());
+      for (Epoch epoch : view.archive().epochs()) {
+        response.addEpochsBuilder().setId(epoch.id()).setFirstIndex(epoch.firstIndex());
       }
     }
     client.onNext(response.build());

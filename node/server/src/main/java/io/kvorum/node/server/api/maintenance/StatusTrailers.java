@@ -22,9 +22,6 @@ public record StatusTrailers(
     implements ServerInterceptor {
   private static final Metadata.Key<String> VERSION = key("kvorum-version");
 
-  /// The class is loaded before the process serves.
-  private static final long START_MILLIS = System.currentTimeMillis();
-
   @Override
   public <Q, S> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
@@ -44,7 +41,6 @@ public record StatusTrailers(
                 .verdict()
                 .degradation()
                 .ifPresent(why -> trailers.put(key("kvorum-degradation"), why));
-            trailers.put(key("kvorum-start-millis"), Long.toString(START_MILLIS));
             trailers.put(key("kvorum-feature-level"), Integer.toString(summary.featureLevel()));
             trailers.put(key("kvorum-live-bytes"), Long.toString(summary.liveBytes()));
             trailers.put(key("kvorum-disk-free-bytes"), Long.toString(summary.diskFreeBytes()));
