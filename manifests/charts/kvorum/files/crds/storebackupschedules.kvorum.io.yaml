@@ -196,14 +196,6 @@ spec:
                 x-kubernetes-validations:
                 - message: set exactly one of s3 and volume
                   rule: has(self.s3) != has(self.volume)
-              existingBackups:
-                default: Reject
-                description: Adopt continues the backups that a schedule with another
-                  name has made in the destination.
-                enum:
-                - Reject
-                - Adopt
-                type: string
               firstBackup:
                 default: Immediate
                 description: Scheduled lets the first backup wait for the schedule,

@@ -470,7 +470,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'kvorum_backup_ready{namespace="a", name="failing", schedule="s", reason="AccessDenied"}', values: '0x19 stale'}
-      - {series: 'kvorum_backup_ready{namespace="a", name="failing", schedule="s", reason="NoSuchBucket"}', values: '_x20 0x20'}
+      - {series: 'kvorum_backup_ready{namespace="a", name="failing", schedule="s", reason="DestinationUnavailable"}', values: '_x20 0x20'}
       - {series: 'kvorum_backup_ready{namespace="a", name="retried", schedule="s", reason="any"}', values: '0x20 1 0x20'}
       - {series: 'kvorum_backup_ready{namespace="a", name="asleep", schedule="s", reason="Hibernated"}', values: '0x40'}
       - {series: 'kvorum_cluster_in_service{namespace="a", name="asleep"}', values: '0x40'}

@@ -52,7 +52,6 @@ public enum Reason implements ApiName {
   DATA_LOST,
   STATE_LOST,
   RESTORE_FAILED,
-  RESTORE_REMOVED,
 
   RECOVERY_BLOCKED,
   NO_PROGRESS,
@@ -130,35 +129,20 @@ public enum Reason implements ApiName {
   // Backups and schedules.
   BACKED_UP,
   HASH_MATCH,
-  SCHEDULED,
   FIRST_BACKUP,
   INVALID_SCHEDULE,
-  BACKUP_REJECTED,
-  CLUSTER_DELETED,
-  SCHEDULE_DELETED,
   DATA_RETAINED,
-  NOT_YET_VERIFIED,
-  VERIFICATION_DISABLED,
-  NO_DELTAS,
-  NO_GAP,
+  DISABLED,
   FORKED,
   GAP,
 
   // Jobs.
-  JOB_STARTING,
-  JOB_RUNNING,
   JOB_CANNOT_START,
-  JOB_REJECTED,
   JOB_FAILED,
-  NAME_CONFLICT,
   POD_LOST,
-  DEADLINE_EXCEEDED,
-  NO_RESULT,
-  RESULT_LOST,
 
   // What `ctl` reports from within a Job.
   ACCESS_DENIED,
-  NO_SUCH_BUCKET,
   DESTINATION_FULL,
   DESTINATION_UNAVAILABLE,
   DESTINATION_IN_USE,
@@ -168,17 +152,14 @@ public enum Reason implements ApiName {
   OUT_OF_RANGE,
   HASH_MISMATCH,
   STORE_UNAVAILABLE,
-  STORE_REJECTED,
   DISK_FULL,
   DATA_DIR_NOT_EMPTY,
-  NO_DATA,
-  INVALID_ARGUMENT,
-  INTERNAL;
+  INVALID_ARGUMENT;
 
   private static final Map<String, Reason> BY_TEXT =
       Stream.of(values()).collect(Collectors.toUnmodifiableMap(Reason::text, reason -> reason));
 
-  /// Empty for a reason that only another version knows.
+  /// Empty for a reason that only `ctl` or another version knows.
   public static Optional<Reason> of(String text) {
     return Optional.ofNullable(BY_TEXT.get(text));
   }

@@ -57,10 +57,6 @@ public record StoreBackupScheduleSpec(
         @JsonPropertyDescription(
             "Which full backups are kept. The newest and the newest verified one always are. Weekly and monthly rules keep no deltas.")
         Retention retention,
-    @Default("Reject")
-        @JsonPropertyDescription(
-            "Adopt continues the backups that a schedule with another name has made in the destination.")
-        ExistingBackups existingBackups,
     @JsonPropertyDescription(
             "Gives up other timelines in the destination for this cluster's. The condition Ready names the values.")
         @Nullable Supersede supersede,
@@ -77,12 +73,6 @@ public record StoreBackupScheduleSpec(
   public enum FirstBackup implements ApiName {
     SCHEDULED,
     IMMEDIATE
-  }
-
-  /// What to do with the backups of another schedule.
-  public enum ExistingBackups implements ApiName {
-    REJECT,
-    ADOPT
   }
 
   /// What the cluster is for.

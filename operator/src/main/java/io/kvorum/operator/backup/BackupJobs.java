@@ -47,11 +47,8 @@ final class BackupJobs {
             .orElse(0L));
     schedule.ifPresent(each -> {
       job.flag("owner", each.owner());
-      job.flag(
-          "adopt",
-          each.spec().existingBackups() == StoreBackupScheduleSpec.ExistingBackups.ADOPT
-              ? true
-              : null);
+      // The timeline is this cluster's, and only one of its schedules runs there.
+      job.flag("adopt", true);
       job.flag("drill", each.spec().purpose() == StoreBackupScheduleSpec.Purpose.DRILL);
       each.retention().forEach(job::flag);
       StoreBackupScheduleSpec.Supersede supersede = each.spec().supersede();

@@ -72,7 +72,7 @@ final class BackupRules {
       case JobState.Running _ ->
           new BackupStep.Wait(
               RunPhase.RUNNING,
-              new Finding(Reason.JOB_RUNNING, "Job " + job + " is running" + facts.progress()),
+              new Finding(Reason.RUNNING, "Job " + job + " is running" + facts.progress()),
               false);
       case JobState.Waiting(Reason reason, String message, boolean stuck) ->
           new BackupStep.Wait(RunPhase.PENDING, new Finding(reason, message), stuck);
@@ -89,7 +89,7 @@ final class BackupRules {
         ? new BackupStep.Succeed(result.get())
         : new BackupStep.Fail(
             new Finding(
-                Reason.NO_RESULT,
+                Reason.JOB_FAILED,
                 "Job %s reported an incomplete result: %s".formatted(jobName(backup), json)));
   }
 
@@ -124,9 +124,9 @@ final class BackupRules {
   private static BackupStep abandoned(StoreBackup backup, Facts facts) {
     return new BackupStep.Fail(
         facts.orphaned()
-            ? new Finding(Reason.SCHEDULE_DELETED, "its StoreBackupSchedule was deleted")
+            ? new Finding(Reason.CANCELLED, "its StoreBackupSchedule was deleted")
             : new Finding(
-                Reason.CLUSTER_DELETED,
+                Reason.CANCELLED,
                 "StoreCluster %s was deleted during the backup; the earlier backups are untouched"
                     .formatted(cluster(backup))));
   }
@@ -144,14 +144,12 @@ final class BackupRules {
               destination.volume() == null
                   ? ""
                   : "expand PersistentVolumeClaim " + destination.volume().claimName();
-          case NO_SUCH_BUCKET, DESTINATION_UNAVAILABLE -> "check spec.destination";
-          case DESTINATION_IN_USE ->
-              "if that owner is permanently gone, set spec.existingBackups to Adopt in the schedule";
-          case STORE_REJECTED, STORE_UNAVAILABLE ->
+          case DESTINATION_UNAVAILABLE -> "check spec.destination";
+          case STORE_UNAVAILABLE ->
               "run kubectl kvorum status %s -n %s"
                   .formatted(cluster(backup), backup.getMetadata().getNamespace());
           case DISK_FULL -> "give the Job more space with spec.job.workVolume";
-          case DEADLINE_EXCEEDED ->
+          case TIMED_OUT ->
               before
                   .filter(each -> each.reason() == Reason.JOB_CANNOT_START)
                   .map(Finding::message)
@@ -192,7 +190,7 @@ final class BackupRules {
     Finding finding =
         Objects.requireNonNullElse(
             obstacle,
-            new Finding(Reason.JOB_REJECTED, "the Job is rejected: " + facts.rejection()));
+            new Finding(Reason.REQUEST_REJECTED, "the Job is rejected: " + facts.rejection()));
     Instant since =
         Objects.requireNonNullElse(
             SavedStatus.of(backup).startTime(),
@@ -215,7 +213,7 @@ final class BackupRules {
       case BackupStep.Start _ -> {
         conditions.add(
             Readiness.RECONCILING,
-            new Finding(Reason.JOB_STARTING, "Job " + jobName(backup) + " is starting"));
+            new Finding(Reason.STARTING, "Job " + jobName(backup) + " is starting"));
         yield before.in(RunPhase.PENDING, conditions.list(), time, null);
       }
       case BackupStep.Wait(RunPhase phase, Finding finding, boolean stuck) -> {

@@ -77,12 +77,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
 
   /// The reasons of false conditions that need no warning.
   private static final Set<Reason> HARMLESS =
-      Set.of(
-          Reason.FIRST_BACKUP,
-          Reason.FORMING,
-          Reason.HIBERNATED,
-          Reason.VERIFICATION_DISABLED,
-          Reason.NO_DELTAS);
+      Set.of(Reason.FIRST_BACKUP, Reason.FORMING, Reason.HIBERNATED, Reason.DISABLED);
 
   private final KubernetesClient client;
   private final BackupClusters clusters;
@@ -217,7 +212,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
       StoreBackupSchedule schedule,
       @Nullable List<Condition> before,
       @Nullable List<Condition> after) {
-    var told = new HashSet<>(Set.of(Reason.NOT_YET_VERIFIED, Reason.NO_BACKUP, Reason.NO_GAP));
+    var told = new HashSet<>(Set.of(Reason.NO_BACKUP, Reason.AS_EXPECTED));
     for (ConditionType type :
         List.of(ConditionType.READY, ConditionType.VERIFIED, ConditionType.CONTINUOUS)) {
       ConditionList.finding(after, type)
@@ -261,7 +256,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
       String why = taken ? ApiRejection.message(e) : ApiRejection.messageOf(e).orElseThrow(() -> e);
       var failure =
           new BackupStep.Fail(
-              new Finding(Reason.BACKUP_REJECTED, "Kubernetes rejects the StoreBackup: " + why));
+              new Finding(Reason.REQUEST_REJECTED, "Kubernetes rejects the StoreBackup: " + why));
       return Optional.of(
           new ObservedSchedule.Run(
               run.name(), backup.getSpec(), BackupRules.status(backup, failure, run.startedAt())));

@@ -113,7 +113,7 @@ public final class ScheduleStatusBuilder {
       conditions.add(
           Readiness.READY,
           new Finding(
-              Reason.SCHEDULED,
+              Reason.FIRST_BACKUP,
               "the first backup is due at %s; set spec.firstBackup to Immediate to make it now"
                   .formatted(due(BackupType.FULL))));
     }
@@ -158,14 +158,14 @@ public final class ScheduleStatusBuilder {
       conditions.add(
           ConditionType.VERIFIED,
           false,
-          new Finding(Reason.VERIFICATION_DISABLED, "spec.verification.mode is Disabled"));
+          new Finding(Reason.DISABLED, "spec.verification.mode is Disabled"));
     } else if (failure.isPresent()) {
       conditions.add(ConditionType.VERIFIED, false, failure.get());
     } else if (verification == null) {
       conditions.add(
           ConditionType.VERIFIED,
           false,
-          new Finding(Reason.NOT_YET_VERIFIED, "no backup of this cluster has been verified yet"));
+          new Finding(Reason.NO_BACKUP, "no backup of this cluster has been verified yet"));
     } else {
       conditions.add(
           ConditionType.VERIFIED, true, new Finding(Reason.HASH_MATCH, proven(verification)));
@@ -186,11 +186,11 @@ public final class ScheduleStatusBuilder {
     } else if (!settings.wantsDeltas()) {
       broken =
           new Finding(
-              Reason.NO_DELTAS, "spec.deltas.mode is Disabled, so only full backups are made");
+              Reason.DISABLED, "spec.deltas.mode is Disabled, so only full backups are made");
     } else if (!observed.source().hasDeltas()) {
       broken =
           new Finding(
-              Reason.NO_DELTAS,
+              Reason.DISABLED,
               "upstream etcd does not support deltas, so only full backups are made");
     } else if (coverage.newest() == null) {
       broken = new Finding(Reason.NO_BACKUP, "deltas begin after the first full backup");
@@ -204,7 +204,7 @@ public final class ScheduleStatusBuilder {
       conditions.add(
           ConditionType.CONTINUOUS,
           true,
-          new Finding(Reason.NO_GAP, "the deltas have no known gap"));
+          new Finding(Reason.AS_EXPECTED, "the deltas have no known gap"));
       return;
     }
     conditions.add(ConditionType.CONTINUOUS, false, broken);

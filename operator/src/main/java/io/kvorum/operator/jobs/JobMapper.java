@@ -78,7 +78,7 @@ final class JobMapper {
     String name = job.getMetadata().getName();
     if (condition(job, "Complete").isPresent()) {
       return new JobState.Failed(
-          Reason.RESULT_LOST,
+          Reason.JOB_FAILED,
           "the Pod of Job " + name + " was deleted before its result was read",
           true);
     }
@@ -127,7 +127,7 @@ final class JobMapper {
           error.path("retry").asBoolean());
     }
     return new JobState.Failed(
-        Reason.NO_RESULT,
+        Reason.JOB_FAILED,
         ("ctl ended with exit code %d and no result; see kubectl logs %s -n %s."
                 + " If its image is too old for the command, set job.image")
             .formatted(end.getExitCode(), pod.getName(), pod.getNamespace()),
@@ -148,7 +148,7 @@ final class JobMapper {
         "see kubectl describe job %s -n %s".formatted(name, job.getMetadata().getNamespace());
     if ("DeadlineExceeded".equals(failed.getReason())) {
       return new JobState.Failed(
-          Reason.DEADLINE_EXCEEDED,
+          Reason.TIMED_OUT,
           "Job %s did not finish in %d seconds; %s; if it needs more time, raise job.activeDeadlineSeconds"
               .formatted(name, job.getSpec().getActiveDeadlineSeconds(), describe),
           true);
@@ -219,7 +219,7 @@ final class JobMapper {
             new JobState.Waiting(
                 Reason.JOB_CANNOT_START, "Job " + job + " cannot start: " + why, true))
         .orElseGet(
-            () -> new JobState.Waiting(Reason.JOB_STARTING, "Job " + job + " is starting", false));
+            () -> new JobState.Waiting(Reason.STARTING, "Job " + job + " is starting", false));
   }
 
   private static Optional<JobCondition> condition(Job job, String type) {

@@ -47,7 +47,7 @@ public final class Jobs {
     }
     if (!isOwn(job)) {
       return new JobState.Failed(
-          Reason.NAME_CONFLICT,
+          Reason.REQUEST_REJECTED,
           "Job %s exists and was not made for this %s; delete it".formatted(name, owner.getKind()),
           true);
     }
@@ -59,7 +59,7 @@ public final class Jobs {
     }
     if (job.isMarkedForDeletion()) {
       return new JobState.Waiting(
-          Reason.JOB_STARTING, "the previous Job " + name + " is being deleted", false);
+          Reason.STARTING, "the previous Job " + name + " is being deleted", false);
     }
     return JobMapper.state(job, pods(job), now, object -> warning(object, now));
   }

@@ -256,7 +256,7 @@ public final class RecoveryObserver {
           result.hasNonNull("clusterID") && result.hasNonNull("revision")
               ? new RestoreJobState.Succeeded(uid, data(result, fields))
               : new RestoreJobState.Failed(
-                  uid, Reason.NO_RESULT, "ctl reported no cluster ID or revision");
+                  uid, Reason.JOB_FAILED, "ctl reported no cluster ID or revision");
       case JobState.Failed failed ->
           new RestoreJobState.Failed(uid, failed.reason(), fields.translate(failed.message()));
     };

@@ -36,7 +36,7 @@ public final class RestoreRules {
     }
     return s.desired().restore() == null
         ? stall(
-            Reason.RESTORE_REMOVED,
+            Reason.RESTORE_FAILED,
             "spec.bootstrap was removed before the restore had finished; put it back, or"
                 + " delete the StoreCluster and create it again to start empty")
         : Optional.empty();

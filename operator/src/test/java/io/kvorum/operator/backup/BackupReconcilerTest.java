@@ -241,10 +241,10 @@ final class BackupReconcilerTest {
       textBlock =
           """
           Full     | 1 | {"error":{"reason":"AccessDenied","message":"bad key."}}  | AccessDenied: bad key; check Secret keys
-          Full     | 0 | {"clusterID":"c1"}                                        | NoResult
-          Full     | 0 | {"clusterID":"c1","revision":"many"}                      | NoResult
-          Verified | 0 | {"clusterID":"c1","revision":7}                           | NoResult
-          Verified | 0 | {"clusterID":"c1","revision":7,"verified":{"time":"now"}} | NoResult
+          Full     | 0 | {"clusterID":"c1"}                                        | JobFailed
+          Full     | 0 | {"clusterID":"c1","revision":"many"}                      | JobFailed
+          Verified | 0 | {"clusterID":"c1","revision":7}                           | JobFailed
+          Verified | 0 | {"clusterID":"c1","revision":7,"verified":{"time":"now"}} | JobFailed
           """)
   void failure_isAConditionAndAnEvent(String type, int exitCode, String result, String expected) {
     world.cluster("");
@@ -272,7 +272,7 @@ final class BackupReconcilerTest {
         .create();
     world.end(0, BackupWorld.RESULT);
 
-    assertThat(world.ready(backup)).startsWith("NameConflict");
+    assertThat(world.ready(backup)).startsWith("RequestRejected");
     assertThat(world.list(Job.class)).hasSize(1);
   }
 
@@ -291,7 +291,7 @@ final class BackupReconcilerTest {
     StoreBackup backup = world.backup("once", spec);
     world.reconcile();
 
-    assertThat(world.ready(backup)).startsWith("JobRejected").contains(expected);
+    assertThat(world.ready(backup)).startsWith("RequestRejected").contains(expected);
     assertThat(world.list(Job.class)).isEmpty();
   }
 
@@ -302,7 +302,7 @@ final class BackupReconcilerTest {
     StoreBackup backup = world.backup("once", BUCKET);
     world.reconcile();
     world.reconcile();
-    assertThat(world.warnings()).containsExactly("JobRejected: the Job is rejected: no room");
+    assertThat(world.warnings()).containsExactly("RequestRejected: the Job is rejected: no room");
 
     world.later = Duration.ofHours(3);
     world.reconcile();
@@ -322,7 +322,7 @@ final class BackupReconcilerTest {
 
     world.client.resource(cluster).delete();
     world.reconcile();
-    assertThat(world.ready(backup)).startsWith("ClusterDeleted");
+    assertThat(world.ready(backup)).startsWith("Cancelled");
     assertThat(world.list(Job.class)).isEmpty();
   }
 

@@ -71,7 +71,7 @@ final class SchedulePlannerTest {
     world.run(ofHours(11), 3600);
 
     assertThat(world.starts).isEmpty();
-    assertThat(world.condition(ConditionType.READY)).isEqualTo("True Scheduled");
+    assertThat(world.condition(ConditionType.READY)).isEqualTo("True FirstBackup");
   }
 
   @Test
@@ -214,7 +214,7 @@ final class SchedulePlannerTest {
 
     world.oldestRevision = world.revision;
     world.run(ofMinutes(6));
-    assertThat(world.condition(ConditionType.CONTINUOUS)).isEqualTo("True NoGap");
+    assertThat(world.condition(ConditionType.CONTINUOUS)).isEqualTo("True AsExpected");
   }
 
   @Test
@@ -224,7 +224,7 @@ final class SchedulePlannerTest {
     world.run(ofHours(2), 600);
 
     assertThat(world.starts).isEmpty();
-    assertThat(world.condition(ConditionType.CONTINUOUS)).isEqualTo("False NoDeltas");
+    assertThat(world.condition(ConditionType.CONTINUOUS)).isEqualTo("False Disabled");
   }
 
   @ParameterizedTest

@@ -143,7 +143,7 @@ final class ScheduleReconcilerTest {
     StoreBackupSchedule schedule = world.schedule("nightly", BUCKET);
     world.reconcile();
     assertThat(world.ready(schedule))
-        .isEqualTo("BackupRejected: Kubernetes rejects the StoreBackup: no room");
+        .isEqualTo("RequestRejected: Kubernetes rejects the StoreBackup: no room");
 
     world.forbidden = "";
     world.later = Duration.ofMinutes(1);

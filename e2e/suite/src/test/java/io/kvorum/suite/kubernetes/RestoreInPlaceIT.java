@@ -124,7 +124,8 @@ final class RestoreInPlaceIT {
     try (S3Server s3 = new S3Server(directory)) {
       trial.applyCredentials(S3Server.SECRET_KEY);
       applyFromGit(BackupFixture.bucket(s3, "git"));
-      assertThat(trial.awaitReason("storeclusters/git", "RestoreFailed")).contains("NoSuchBucket");
+      assertThat(trial.awaitReason("storeclusters/git", "RestoreFailed"))
+          .contains("DestinationUnavailable", "create the bucket");
       s3.createBucket("git");
       var written = new ArrayList<String>();
       for (String day : List.of("first", "second", "recovered", "third")) {

@@ -14,7 +14,6 @@ public final class ArchiveException extends RuntimeException {
   /// The kind of a failure, as results and conditions name it.
   public enum Reason {
     ACCESS_DENIED("AccessDenied"),
-    NO_SUCH_BUCKET("NoSuchBucket"),
     DESTINATION_FULL("DestinationFull"),
     DESTINATION_UNAVAILABLE("DestinationUnavailable"),
     DESTINATION_IN_USE("DestinationInUse"),
@@ -24,7 +23,6 @@ public final class ArchiveException extends RuntimeException {
     OUT_OF_RANGE("OutOfRange"),
     HASH_MISMATCH("HashMismatch"),
     STORE_UNAVAILABLE("StoreUnavailable"),
-    STORE_REJECTED("StoreRejected"),
     DISK_FULL("DiskFull"),
     DATA_DIR_NOT_EMPTY("DataDirNotEmpty"),
     NO_DATA("NoData"),
@@ -73,12 +71,17 @@ public final class ArchiveException extends RuntimeException {
     Reason reason =
         switch (failure.kind()) {
           case ACCESS_DENIED -> Reason.ACCESS_DENIED;
-          case NO_SUCH_BUCKET -> Reason.NO_SUCH_BUCKET;
           case MISSING -> Reason.DAMAGED;
           case FULL -> Reason.DESTINATION_FULL;
-          case UNAVAILABLE -> Reason.DESTINATION_UNAVAILABLE;
+          case UNAVAILABLE, NO_SUCH_BUCKET -> Reason.DESTINATION_UNAVAILABLE;
         };
-    return new ArchiveException(reason, String.valueOf(failure.getMessage()), failure);
+    var result =
+        new ArchiveException(
+            reason,
+            String.valueOf(failure.getMessage()),
+            failure.kind() == DestinationException.Kind.UNAVAILABLE);
+    result.initCause(failure);
+    return result;
   }
 
   /// The failure of a work file.

@@ -238,7 +238,7 @@ final class ModelStore implements LiveStore {
   public void hold(ClusterDirectory directory, long firstRevision, long maxBytes) {
     atCall.run();
     if (!isReadable(firstRevision)) {
-      throw new ArchiveException(ArchiveException.Reason.STORE_REJECTED, "compacted");
+      throw new ArchiveException(ArchiveException.Reason.STORE_UNAVAILABLE, "compacted");
     }
     heldFrom = isEtcd ? 0 : firstRevision;
     heldTimeline = directory.number();

@@ -116,8 +116,9 @@ final class FollowerChoice {
     }
     boolean mayPass = failures.stream().allMatch(ArchiveException::mayPass);
     throw new ArchiveException(
-        mayPass ? Reason.STORE_UNAVAILABLE : Reason.STORE_REJECTED,
-        failures.stream().map(ArchiveException::text).collect(Collectors.joining(". ")));
+        Reason.STORE_UNAVAILABLE,
+        failures.stream().map(ArchiveException::text).collect(Collectors.joining(". ")),
+        mayPass);
   }
 
   private Candidate status(Client member) {

@@ -243,9 +243,10 @@ record RemoteMember(
   static ArchiveException failure(String member, ErrorType type, String words) {
     return type.isDenied() || type == ErrorType.CORRUPT || type == ErrorType.REJECTED
         ? new ArchiveException(
-            Reason.STORE_REJECTED,
+            Reason.STORE_UNAVAILABLE,
             "%s rejects the call: %s; a backup needs a healthy member, and the role root (--user, --cert)"
-                .formatted(member, words))
+                .formatted(member, words),
+            false)
         : new ArchiveException(
             Reason.STORE_UNAVAILABLE,
             "cannot read from %s: %s; check the address, TLS, and that the cluster has a quorum"
