@@ -86,6 +86,7 @@ public final class Main {
             .addSubcommand(new BackupCommand(api, out))
             .addSubcommand(new ConvertCommand(api, out))
             .addSubcommand(new PreflightCommand(api, out))
+            .addSubcommand(new RollbackCommand(api, out))
             .addSubcommand(new CtlCommand(api))
             .addSubcommand(new ConsoleCommand(api, out))
             .addSubcommand(new LogsCommand(api, out))

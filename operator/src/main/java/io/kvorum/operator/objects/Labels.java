@@ -59,6 +59,11 @@ public final class Labels {
   /// On the Pod of an agent: the name of its standby.
   public static final String AGENT_OF = "kvorum.io/agent-of";
 
+  /// On a Service that a cut-over has redirected: etcd's selector and target ports, as JSON.
+  public static final String FORMER_SELECTOR = "kvorum.io/former-selector";
+
+  public static final String FORMER_PORTS = "kvorum.io/former-ports";
+
   /// On a Job: the UID of the object that it was made for.
   public static final String OWNER_UID = "kvorum.io/owner-uid";
 

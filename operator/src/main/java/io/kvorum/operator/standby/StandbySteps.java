@@ -169,17 +169,19 @@ public final class StandbySteps {
       if (service.getMetadata().getAnnotations().isEmpty()) {
         edits.add(add("/metadata/annotations", Map.of()));
       }
-      edits.add(
-          add("/metadata/annotations/kvorum.io~1former-selector", Serialization.asJson(former)));
+      edits.add(add(annotation(Labels.FORMER_SELECTOR), Serialization.asJson(former)));
       var targets = new TreeMap<Integer, Object>();
       service
           .getSpec()
           .getPorts()
           .forEach(each -> targets.put(each.getPort(), each.getTargetPort()));
-      edits.add(
-          add("/metadata/annotations/kvorum.io~1former-ports", Serialization.asJson(targets)));
+      edits.add(add(annotation(Labels.FORMER_PORTS), Serialization.asJson(targets)));
     }
     return edits;
+  }
+
+  private static String annotation(String name) {
+    return "/metadata/annotations/" + name.replace("/", "~1");
   }
 
   /// With the object given, the client does not read it first.

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Cuts over from etcd with TLS and a password, and follows "Rolling back" in
-/// docs/run/migration.md.
+/// Cuts over from etcd with TLS and a password, follows "Rolling back" in docs/run/migration.md,
+/// and migrates again.
 @Disruptive
 @Tag("kubernetes")
 @Tag("nightly")
@@ -43,24 +43,27 @@ final class MigrationRollbackIT {
     String host = startEtcd();
     try (Program client = client(host, "goclient steady --user=root:first --ttl=300").start()) {
       EtcdRollback.awaitCluster(client, 1);
-      cutOver();
+      cutOver("store");
       EtcdRollback.awaitCluster(client, 2);
 
       String commands =
           EtcdRollback.commands("Rolling back on Kubernetes")
               .replace("default", kubernetes.namespace());
-      Program.Result mistaken = run(commands.replace("/data/etcd", "/data"));
-      assertThat(mistaken.errors()).contains("correct DATA_DIR");
+      Program.Result mistaken = run(commands.strip() + " --data-dir /data");
+      assertThat(mistaken.errors()).contains("leave out --data-dir");
       Kubernetes.mustSucceed(client(host, "etcdctl --user=root:first put still open"));
 
       Program.Result result = run(commands);
       assertThat(result.exitCode()).as("%s%s", result.output(), result.errors()).isZero();
       EtcdRollback.awaitCluster(client, 3);
-      EtcdRollback.assertNothingLost(client);
       assertThat(kubernetes.dataDirectory("data-etcd-0").resolveSibling("etcd/member/snap/db"))
           .exists();
       assertThat(kubernetes.dataDirectory("store-1")).isNotEmptyDirectory();
       assertThat(run(commands).output()).contains("etcd is back").doesNotContain("Fencing");
+
+      cutOver("again");
+      EtcdRollback.awaitCluster(client, 4);
+      EtcdRollback.assertNothingLost(client);
     }
   }
 
@@ -74,7 +77,7 @@ final class MigrationRollbackIT {
     var certificates = new Certificates(directory);
     certificates.issue(
         "tls",
-        "IP:%s,DNS:*.etcd-headless.%s.svc,DNS:*.store-peer.%2$s.svc,DNS:etcd,DNS:etcd.%2$s,DNS:etcd.%2$s.svc,DNS:etcd.%2$s.svc.cluster.local"
+        "IP:%s,DNS:*.etcd-headless.%s.svc,DNS:*.store-peer.%2$s.svc,DNS:*.again-peer.%2$s.svc,DNS:etcd,DNS:etcd.%2$s,DNS:etcd.%2$s.svc,DNS:etcd.%2$s.svc.cluster.local"
             .formatted(host, namespace));
     Kubernetes.mustSucceed(
         kubernetes
@@ -90,12 +93,12 @@ final class MigrationRollbackIT {
     return host;
   }
 
-  private void cutOver() {
+  private void cutOver(String name) {
     assertThat(Kubernetes.mustSucceed(kubernetes.plugin("convert", "etcd")))
         .contains("maxRequestBytes: 2000000", "ETCD_ROOT_TOKEN")
         .doesNotContain("hunter2");
     trial.applyCluster(
-        "store",
+        name,
         "config: {maxRequestBytes: 2000000}",
         "tls: {client: {source: Secret, secretRef: {name: etcd-tls}, clientAuth: None}}",
         """
@@ -103,16 +106,17 @@ final class MigrationRollbackIT {
         passwordSecretRef: {name: etcd, key: PASSWORD}, caSecretRef: {name: etcd-tls, key: ca.crt}}}\
         """
             .formatted(kubernetes.namespace()));
-    kubernetes.awaitCondition("store", "Ready", "");
+    kubernetes.awaitCondition(name, "Ready", "");
     assertThat(
             trial.operate(
-                "cut-over",
-                "clusterRef: {name: store}, type: CutOver, cutOver: {fence: Alarm, maxPause: 1m, accept: [SingleNode], serviceRef: {name: etcd}, statefulSetRef: {name: etcd}}"))
+                name + "-cut-over",
+                "clusterRef: {name: %s}, type: CutOver, cutOver: {fence: Alarm, maxPause: 1m, accept: [SingleNode], serviceRef: {name: etcd}, statefulSetRef: {name: etcd}}"
+                    .formatted(name)))
         .startsWith("Succeeded");
     kubernetes.kubectl(
         "wait", "statefulset/etcd", "--for=jsonpath={.status.replicas}=0", "--timeout=2m");
     trial.await(
-        "storeclusters/store",
+        "storeclusters/" + name,
         "it is not a standby",
         cluster -> !cluster.path("status").has("standby"));
   }
@@ -126,7 +130,14 @@ final class MigrationRollbackIT {
 
   private Program.Result run(String commands) {
     return Program.command("bash", "-ec", commands)
-        .environment("PATH", KubernetesTools.directory() + ":" + Program.path())
+        .environment(
+            "PATH",
+            "%s:%s:%s"
+                .formatted(
+                    KubernetesTools.directory(),
+                    ProjectRoot.find().resolve("packaging/kubectl"),
+                    Program.path()))
+        .environment("KVORUM_BUILD", "skip")
         .environment("KUBECONFIG", kubernetes.kubeconfig().toString())
         .environment("KUBECACHEDIR", directory.resolve("cache").toString())
         .in(ProjectRoot.find())

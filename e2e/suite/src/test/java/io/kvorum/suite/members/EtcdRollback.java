@@ -20,7 +20,7 @@ public final class EtcdRollback {
     return text.substring(text.indexOf("## " + heading)).split("```(sh)?", -1)[1];
   }
 
-  /// Waits until `goclient steady` writes to its first, second or third cluster.
+  /// Waits until `goclient steady` writes to this cluster, counted from 1.
   public static void awaitCluster(Program client, int number) {
     client.awaitLine("writing to cluster " + number, BOUND);
   }
