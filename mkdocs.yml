@@ -195,3 +195,4 @@ nav:
           - decisions/0018-admin-port-and-users.md
           - decisions/0019-fencing-by-alarm.md
           - decisions/0020-one-writer-per-timeline.md
+          - decisions/0021-the-store-records-its-ancestry.md

@@ -87,6 +87,7 @@ final class LayersTest {
           "StartupChecks",
           "MemberCalls",
           // They run in Jobs.
+          "Catalog",
           "Pruner",
           "ClusterDirectory");
 

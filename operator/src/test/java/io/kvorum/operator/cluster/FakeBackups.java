@@ -68,6 +68,11 @@ final class FakeBackups {
     return cluster;
   }
 
+  /// A new StoreCluster takes the place of a lost one.
+  void become(FakeBucket.Cluster successor) {
+    cluster = successor;
+  }
+
   void apply(StoreBackupSchedule schedule) {
     settings = new ScheduleSettings(schedule);
     wakeAt = Instant.MIN;

@@ -155,6 +155,11 @@ final class FakeBucket {
     return cluster;
   }
 
+  /// The timelines that a restore would offer.
+  List<String> candidates() {
+    return ancestry().candidates().stream().map(Timeline::id).toList();
+  }
+
   /// The oldest backup of a cluster, or else its present data.
   Data oldest(Cluster cluster) {
     return ancestry().current(cluster.id, new ArchiveWriter(cluster.uid)).backups().stream()

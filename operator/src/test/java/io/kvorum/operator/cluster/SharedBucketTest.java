@@ -31,6 +31,49 @@ final class SharedBucketTest {
     Seeds.forEach(100, random -> live(new FakeBucket(), random));
   }
 
+  @Test
+  void drillsAndDisasters_neverForkProduction_andItIsRestoredOnceTheDrillsAreGone() {
+    Seeds.forEach(
+        50,
+        random -> {
+          var bucket = new FakeBucket();
+          FakeBucket.Cluster production = new FakeBackups(bucket, world).cluster();
+          String site = production.site;
+          save(bucket, production);
+          for (int round = 0; round < 3; round++) {
+            FakeBucket.Cluster drill =
+                random.nextBoolean()
+                    ? bucket.restore()
+                    : production.adopt(bucket.oldest(production));
+            for (int step = 0; step < 6; step++) {
+              FakeBucket.Cluster next = random.nextBoolean() ? drill : production;
+              if (random.nextBoolean()) {
+                next.write();
+              }
+              save(bucket, next);
+              assertThat(production.forks).isEmpty();
+            }
+            if (random.nextInt(3) == 0) {
+              production.replace(bucket.oldest(production));
+            }
+            save(bucket, production);
+            save(bucket, production);
+            assertThat(bucket.candidates()).containsExactly(production.timeline);
+            if (random.nextBoolean()) {
+              production = bucket.restore();
+              production.site = site;
+              bucket.sites.getFirst().become(production);
+              save(bucket, production);
+            }
+          }
+        });
+  }
+
+  private void save(FakeBucket bucket, FakeBucket.Cluster cluster) {
+    world.now = world.now.plusSeconds(60);
+    assertThat(bucket.save(cluster, false, world.now, FakeBucket.NO_CRASH)).isTrue();
+  }
+
   @ParameterizedTest
   @CsvSource({
     "DRILL_SUCCEEDS, deletes a backup of another",
