@@ -1,6 +1,5 @@
 package io.kvorum.operator.cluster;
 
-import io.kvorum.crds.Finding;
 import io.kvorum.operator.certificates.TlsRotationRules;
 import io.kvorum.operator.members.CorruptionRules;
 import io.kvorum.operator.members.MembershipRules;
@@ -20,121 +19,132 @@ import io.kvorum.operator.model.Step;
 import io.kvorum.operator.recovery.RecoveryRequests;
 import io.kvorum.operator.recovery.RecoveryRules;
 import io.kvorum.operator.standby.StandbyRules;
-import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// Chooses the next step for a cluster. The first rule that returns a step wins.
+/// Chooses the next step for a cluster. The cluster is in one mode, and each mode is one list of
+/// rules. The first rule that returns a step wins.
 ///
-/// Clients wait during a cut-over, so its steps go before all of these:
-///
-/// 1. A cluster that is not bootstrapped deals with what a previous cluster of its name left.
-/// 2. A recovery from a lost quorum or a restore suspends the other rules about members. While it
-///    waits, `BESIDE_RECOVERY` repairs those that are meant to run.
-/// 3. `REPAIRS` need no quorum and often restore it. A repair that is blocked is skipped, so that
-///    it does not hold up the others.
-/// 4. `CHANGES` bootstrap the cluster, change its membership and restart members. All but the first
-///    need the member list and a quorum of healthy voters.
+/// A `repair` needs no quorum and often restores it. One that is blocked is skipped, so that it
+/// does not hold up the others. A `change` that is blocked makes the later rules wait.
 ///
 /// A membership change is planned only if a quorum of healthy voters exists before and after it.
 /// The store checks that again. A failed member is removed before its replacement is added, and a
 /// member is added only while all voters are healthy, as etcd's reconfiguration checks require.
 public final class Planner {
 
-  private static final List<Function<Situation, Stream<Step>>> REPAIRS =
-      List.of(
-          SupportRules::next,
-          RecordRules::remember,
-          RecordRules::rememberLastSeen,
-          TlsRotationRules::next,
-          RecordRules::cleanUp,
-          AdoptionRules::adoptVolumes,
-          OperationRules::answer,
-          StandbyRules::next,
-          RecoveryRules::acknowledge,
-          RepairRules::hibernate,
-          SuspensionRules::restart,
-          RepairRules::inPlace,
-          RecordRules::confirmVolumes);
+  /// Clients wait during a cut-over, so its steps go first in every mode.
+  private static final Rule CUT_OVER = repair(StandbyRules::urgent);
 
-  private static final List<Function<Situation, Stream<Step>>> DURING_RECOVERY =
+  /// The record of a recovery is lost, and only a person knows which data is wanted.
+  private static final List<Rule> STATE_LOST =
       List.of(
-          SupportRules::next, TlsRotationRules::next, OperationRules::answer, StandbyRules::next);
+          CUT_OVER,
+          change(s -> RecoveryRequests.lostRecord(s).map(lost -> new Step.Wait(lost.message()))));
 
-  private static final List<Function<Situation, Stream<Step>>> BESIDE_RECOVERY =
+  private static final List<Rule> PAUSED =
       List.of(
-          RecordRules::remember,
-          AdoptionRules::adoptVolumes,
-          s -> RecordRules.adopt(s).stream(),
-          SuspensionRules::restart,
-          RepairRules::inPlace);
+          CUT_OVER,
+          repair(OperationRules::answer),
+          repair(StandbyRules::next),
+          change(_ -> Optional.of(new Step.Done("spec.paused is true"))));
 
-  private static final List<Function<Situation, Optional<Step>>> CHANGES =
+  /// The cluster deals with what a lost record, or a previous cluster of its name, has left.
+  private static final List<Rule> ADOPTING =
       List.of(
-          BootstrapRules::form,
-          Planner::listAndQuorum,
-          RecordRules::adopt,
-          CorruptionRules::next,
-          SpaceRules::next,
-          OperationRules::moveLeader,
-          MembershipRules::pauseMove,
-          MembershipRules::removeSurplus,
-          MembershipRules::replaceFailed,
-          MembershipRules::giveUpMove,
-          RolloutRules::rollOutBeforeGrowth,
-          MembershipRules::promoteLearner,
-          MembershipRules::awaitHealthyVoters,
-          MembershipRules::add,
-          RolloutRules::rollOut,
-          Planner::finish);
+          CUT_OVER,
+          change(s -> adoption(s).filter(Step.UpdateClusterState.class::isInstance)),
+          repair(OperationRules::answer),
+          change(Planner::adoption));
+
+  /// A recovery from a lost quorum, or a restore in place. While it waits, the members that are
+  /// meant to run are repaired.
+  private static final List<Rule> RECOVERING =
+      List.of(
+          CUT_OVER,
+          repair(SupportRules::next),
+          repair(TlsRotationRules::next),
+          repair(OperationRules::answer),
+          repair(StandbyRules::next),
+          repair(s -> RecoveryRules.next(s).filter(step -> !(step instanceof Step.Wait)).stream()),
+          besideRecovery(RecordRules::remember),
+          besideRecovery(AdoptionRules::adoptVolumes),
+          besideRecovery(s -> RecordRules.adopt(s).stream()),
+          besideRecovery(SuspensionRules::restart),
+          besideRecovery(RepairRules::inPlace),
+          change(RecoveryRules::next));
+
+  private static final List<Rule> NORMAL =
+      List.of(
+          CUT_OVER,
+          repair(SupportRules::next),
+          repair(RecordRules::remember),
+          repair(RecordRules::rememberLastSeen),
+          repair(TlsRotationRules::next),
+          repair(RecordRules::cleanUp),
+          repair(AdoptionRules::adoptVolumes),
+          repair(OperationRules::answer),
+          repair(StandbyRules::next),
+          repair(RecoveryRules::acknowledge),
+          repair(RepairRules::hibernate),
+          repair(SuspensionRules::restart),
+          repair(RepairRules::inPlace),
+          repair(RecordRules::confirmVolumes),
+          change(BootstrapRules::form),
+          change(Planner::listAndQuorum),
+          change(RecordRules::adopt),
+          change(CorruptionRules::next),
+          change(SpaceRules::next),
+          change(OperationRules::moveLeader),
+          change(MembershipRules::pauseMove),
+          change(MembershipRules::removeSurplus),
+          change(MembershipRules::replaceFailed),
+          change(MembershipRules::giveUpMove),
+          change(RolloutRules::rollOutBeforeGrowth),
+          change(MembershipRules::promoteLearner),
+          change(MembershipRules::awaitHealthyVoters),
+          change(MembershipRules::add),
+          change(RolloutRules::rollOut),
+          change(Planner::finish));
+
+  /// Returns a step or nothing, and adds the steps that it found blocked to `objections`.
+  private interface Rule {
+    Optional<Step> apply(Situation s, Set<Decision.Objection> objections);
+  }
 
   private Planner() {}
 
   public static Decision next(DesiredState desired, ObservedState observed) {
-    var situation = new Situation(desired, observed);
-    var objections = new ArrayList<Decision.Objection>();
-    Optional<Step> urgent =
-        StandbyRules.urgent(situation)
-            .filter(step -> isPossible(situation, step, objections))
-            .findFirst();
-    if (urgent.isPresent()) {
-      return new Decision(urgent.get(), List.copyOf(objections));
+    var s = new Situation(desired, observed);
+    var objections = new LinkedHashSet<Decision.Objection>();
+    for (Rule rule : mode(s)) {
+      Optional<Step> step = rule.apply(s, objections);
+      if (step.isPresent()) {
+        return new Decision(step.get(), List.copyOf(objections));
+      }
     }
-    Optional<Finding> lostRecord = RecoveryRequests.lostRecord(situation);
-    if (lostRecord.isPresent()) {
-      return new Decision(new Step.Wait(lostRecord.get().message()), List.of());
+    return new Decision(
+        objections.isEmpty()
+            ? new Step.Done("the cluster matches the spec")
+            : new Step.Wait(objections.getFirst().why()),
+        List.copyOf(objections));
+  }
+
+  private static List<Rule> mode(Situation s) {
+    if (RecoveryRequests.lostRecord(s).isPresent()) {
+      return STATE_LOST;
     }
-    Optional<Step> instead =
-        desired.paused()
-            ? Optional.of(new Step.Done("spec.paused is true"))
-            : RecoveryRules.deleteStrayJob(situation)
-                .or(() -> RecoveryRules.undoUnrecorded(situation))
-                .or(() -> AdoptionRules.begin(situation));
-    if (instead.isPresent()) {
-      // StoreOperations still get their status updates.
-      Optional<Step> answer =
-          Stream.concat(
-                  instead.get() instanceof Step.UpdateClusterState
-                      ? Stream.<Step>empty()
-                      : OperationRules.answer(situation),
-                  desired.paused() ? StandbyRules.next(situation) : Stream.empty())
-              .filter(save -> isPossible(situation, save, objections))
-              .findFirst();
-      return new Decision(answer.orElse(instead.get()), List.copyOf(objections));
+    if (s.desired().paused()) {
+      return PAUSED;
     }
-    Optional<Step> recovery = RecoveryRules.next(situation);
-    Step step =
-        (recovery.isPresent() ? DURING_RECOVERY : REPAIRS)
-            .stream()
-                .flatMap(rule -> rule.apply(situation))
-                .filter(repair -> StandbyRules.delay(situation, repair).isEmpty())
-                .filter(repair -> isPossible(situation, repair, objections))
-                .findFirst()
-                .or(() -> recovery.map(next -> orRepair(situation, next, objections)))
-                .orElseGet(() -> change(situation, objections));
-    return new Decision(step, List.copyOf(objections));
+    if (adoption(s).isPresent()) {
+      return ADOPTING;
+    }
+    return RecoveryRules.next(s).isPresent() ? RECOVERING : NORMAL;
   }
 
   /// The next step for a cluster that is being deleted. It applies the retention policy that the
@@ -156,39 +166,36 @@ public final class Planner {
                 : new Step.Done(reason));
   }
 
-  private static boolean isPossible(Situation s, Step step, List<Decision.Objection> objections) {
-    Optional<String> why = s.objection(step);
-    why.ifPresent(words -> objections.add(new Decision.Objection(step, words)));
-    return why.isEmpty();
+  private static Rule repair(Function<Situation, Stream<Step>> steps) {
+    return (s, objections) ->
+        steps.apply(s).filter(step -> obstacle(s, step, objections).isEmpty()).findFirst();
   }
 
-  private static Step orWait(Situation s, Step step, List<Decision.Objection> objections) {
-    return isPossible(s, step, objections)
-        ? StandbyRules.delay(s, step).<Step>map(Step.Wait::new).orElse(step)
-        : new Step.Wait(objections.getLast().why());
+  private static Rule besideRecovery(Function<Situation, Stream<Step>> steps) {
+    return repair(s -> steps.apply(s).filter(step -> RecoveryRules.mayRun(s, step.member())));
   }
 
-  private static Step orRepair(Situation s, Step ofRecovery, List<Decision.Objection> objections) {
-    Step step = orWait(s, ofRecovery, objections);
-    return BESIDE_RECOVERY.stream()
-        .filter(_ -> step instanceof Step.Wait)
-        .flatMap(rule -> rule.apply(s))
-        .filter(
-            repair -> RecoveryRules.mayRun(s, repair.member()) && isPossible(s, repair, objections))
-        .findFirst()
-        .orElse(step);
+  private static Rule change(Function<Situation, Optional<Step>> next) {
+    return (s, objections) ->
+        next.apply(s)
+            .map(step -> obstacle(s, step, objections).<Step>map(Step.Wait::new).orElse(step));
   }
 
-  private static Step change(Situation s, List<Decision.Objection> objections) {
-    for (Function<Situation, Optional<Step>> rule : CHANGES) {
-      Optional<Step> step = rule.apply(s);
-      if (step.isPresent()) {
-        return orWait(s, step.get(), objections);
-      }
-    }
-    return objections.isEmpty()
-        ? new Step.Done("the cluster matches the spec")
-        : new Step.Wait(objections.getFirst().why());
+  /// Why the step cannot be taken now. A cut-over's delay ends by itself, so it is no objection.
+  private static Optional<String> obstacle(
+      Situation s, Step step, Set<Decision.Objection> objections) {
+    return StandbyRules.delay(s, step)
+        .or(() -> {
+          Optional<String> why = s.objection(step);
+          why.ifPresent(words -> objections.add(new Decision.Objection(step, words)));
+          return why;
+        });
+  }
+
+  private static Optional<Step> adoption(Situation s) {
+    return RecoveryRules.deleteStrayJob(s)
+        .or(() -> RecoveryRules.undoUnrecorded(s))
+        .or(() -> AdoptionRules.begin(s));
   }
 
   private static Optional<Step> listAndQuorum(Situation s) {

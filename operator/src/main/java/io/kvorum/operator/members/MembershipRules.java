@@ -21,7 +21,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// Adds, promotes, removes and replaces members. These rules run only when the member list is known
 /// and a quorum of voters is healthy.
@@ -59,8 +58,7 @@ public final class MembershipRules {
     }
     // A degraded voter has an outage while it is up.
     boolean isSlow =
-        s.recordedDegradation(voter).isPresent()
-            && s.diagnose(voter).reason() == Reason.NOT_RESPONDING;
+        s.isReplacedAsDegraded(voter) && s.diagnose(voter).reason() == Reason.NOT_RESPONDING;
     return voter.member() != null
         && (isSlow || voter.member().record().outage() == null)
         && !due(s, voter);
@@ -105,7 +103,7 @@ public final class MembershipRules {
   private static boolean isAwayDuringMove(Situation s, ListedMember voter) {
     return !voter.healthy()
         && !isLeaving(s, voter)
-        && s.recordedDegradation(voter).isEmpty()
+        && !s.isReplacedAsDegraded(voter)
         && s.ownVoters().size() == s.size() + 1
         && s.ownVoters().stream().noneMatch(each -> due(s, each))
         && s.operation()
@@ -120,7 +118,7 @@ public final class MembershipRules {
         isAwayDuringMove(s, victim)
             && (s.isDrained(member) || s.isSuspended(member) || s.remediation(member).needsOwner());
     return s.ownVoters().stream()
-        .filter(each -> staysAway && each.healthy() && s.recordedDegradation(each).isPresent())
+        .filter(each -> staysAway && each.healthy() && s.isReplacedAsDegraded(each))
         .filter(each -> mayLose(s, each))
         .findFirst()
         .orElse(victim);
@@ -139,9 +137,7 @@ public final class MembershipRules {
     Instant now = s.observed().now();
     return new Step.UpdateClusterState(
         s.clusterRecord()
-            .replacing(
-                new ClusterRecord.Replacement(
-                    victim.name(), now, cause, s.recordedDegradation(victim).orElse(null)))
+            .replacing(new ClusterRecord.Replacement(victim.name(), now, cause, false))
             .begin(ChangeType.REMOVE_MEMBER, victim.name(), now, reason),
         ChangeType.REMOVE_MEMBER.text() + " begins for " + victim.name() + ": " + reason);
   }
@@ -255,15 +251,11 @@ public final class MembershipRules {
             .filter(o -> s.wasReplaced(failed.name()) && !isStranded(s, o))
             .map(ClusterRecord.Operation::target);
     if (successor.isEmpty()) {
-      ClusterRecord.Degradation degradation = degradation(s, failed).orElse(null);
-      var replacement =
-          new ClusterRecord.Replacement(failed.name(), s.observed().now(), why, degradation);
       return begin(
           s,
-          s.clusterRecord().replacing(replacement),
+          replacing(s, failed, why),
           ChangeType.REPLACE_MEMBER,
-          "replaces " + failed.name() + " because " + why,
-          degradation);
+          "replaces " + failed.name() + " because " + why);
     }
     return Optional.of(successor.get())
         .filter(_ -> !diagnosis.dataIsLost())
@@ -275,15 +267,11 @@ public final class MembershipRules {
                 : new Step.RemoveMember(failed.name(), failed.entry().id(), why));
   }
 
-  /// What to record if the voter's replacement begins now.
-  private static Optional<ClusterRecord.Degradation> degradation(Situation s, ListedMember voter) {
-    return s.recordedDegradation(voter)
-        .or(() ->
-            Optional.of(voter)
-                .filter(ListedMember::degraded)
-                .map(_ ->
-                    new ClusterRecord.Degradation(
-                        voter.name(), s.diagnose(voter).why(), s.nextSerial())));
+  /// The cluster's record if the voter's replacement begins now.
+  private static ClusterRecord replacing(Situation s, ListedMember voter, String why) {
+    boolean degraded = voter.degraded() || s.isReplacedAsDegraded(voter);
+    return s.clusterRecord()
+        .replacing(new ClusterRecord.Replacement(voter.name(), s.observed().now(), why, degraded));
   }
 
   /// Whether its container is running but not ready. The replacement may need the capacity that its
@@ -332,12 +320,15 @@ public final class MembershipRules {
     }
     return switch (next.pod()) {
       case PodState.Absent() ->
-          Optional.of(
-              RepairRules.createPod(
-                  s,
-                  next,
-                  Step.StartsAs.EXISTING,
-                  "the replacement must be running before the failed member is removed"));
+          s.canary()
+              .volunteer(next)
+              .or(() ->
+                  Optional.of(
+                      RepairRules.createPod(
+                          s,
+                          next,
+                          Step.StartsAs.EXISTING,
+                          "the replacement must be running before the failed member is removed")));
       case PodState.Present pod
           when !pod.terminating()
               && (s.needsNewPod(next, pod) || pod.phase() == PodState.Phase.FINISHED) ->
@@ -458,9 +449,6 @@ public final class MembershipRules {
     if (listed.healthy()) {
       return Optional.empty();
     }
-    if (s.canary().givesUpSuccessor(learner)) {
-      return Optional.of("it fails with the old Pod spec");
-    }
     MemberDiagnosis diagnosis = s.diagnose(listed);
     if (diagnosis.dataIsLost()
         || (diagnosis.remedy().replaces() && hasLostItsNode(listed, learner))) {
@@ -546,12 +534,11 @@ public final class MembershipRules {
             .orElseGet(() ->
                 begin(
                     s,
-                    s.clusterRecord(),
+                    move.filter(due -> due.optional() && due.voter().degraded())
+                        .map(due -> replacing(s, due.voter(), due.why()))
+                        .orElse(s.clusterRecord()),
                     move.isPresent() ? ChangeType.REPLACE_MEMBER : ChangeType.ADD_MEMBER,
-                    reasonToAdd(s),
-                    move.filter(Move::optional)
-                        .flatMap(due -> degradation(s, due.voter()))
-                        .orElse(null))));
+                    reasonToAdd(s))));
   }
 
   /// Whether the target can still become a member. It must have the newest serial. If it has a
@@ -595,15 +582,11 @@ public final class MembershipRules {
   }
 
   private static Step begin(
-      Situation s,
-      ClusterRecord clusterRecord,
-      ChangeType kind,
-      String reason,
-      ClusterRecord.@Nullable Degradation degradation) {
+      Situation s, ClusterRecord clusterRecord, ChangeType kind, String reason) {
     int serial = s.nextSerial();
     String name = s.naming().member(serial);
     return new Step.UpdateClusterState(
-        clusterRecord.allocate(serial).begin(kind, name, s.observed().now(), reason, degradation),
+        clusterRecord.allocate(serial).begin(kind, name, s.observed().now(), reason),
         kind.text() + " begins with the new member " + name + ": " + reason);
   }
 }

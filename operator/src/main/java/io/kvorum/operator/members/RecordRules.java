@@ -64,6 +64,7 @@ public final class RecordRules {
             s.listKnown() ? s.voters().size() : before.voters(),
             replicas > 0 && (before.complete() || (s.hasQuorum() && s.healthyVoters() >= replicas)),
             s.canary().provesNewSettings() ? s.desired().podSettings() : before.podSettings(),
+            s.canary().pending(),
             clientTls(s),
             s.hasQuorum() || s.observed().members().stream().anyMatch(ObservedMember::seesLeader)
                 ? before.highestRevision()
@@ -75,39 +76,45 @@ public final class RecordRules {
                 s.clusterRecord().seeing(seen), "recording what the members report"));
   }
 
-  /// A member's entry follows the spec once the member runs with it. In a cluster that wakes it
-  /// gets stricter at once, so that it also holds for a Pod with the old settings.
+  /// A member's entry follows the spec once the member runs with it. It gets stricter as soon as
+  /// its next Pod would: when the spec is proven, or the cluster wakes.
   private static Map<String, TlsSpec.ClientAuth> clientTls(Situation s) {
     var all = new TreeMap<>(s.clusterRecord().lastSeen().clientTls());
     all.keySet().removeIf(name -> s.listKnown() && s.member(name) == null);
+    boolean isProven = s.canary().provesNewSettings();
     for (ObservedMember m : s.observed().members()) {
-      boolean wakesStricter =
-          !s.clusterRecord().lastSeen().complete() && s.desired().isStricterThan(all.get(m.name()));
-      if (m.pod() instanceof PodState.Present pod
-          ? m.answers() && !s.isOutdated(m, pod)
-          : wakesStricter) {
+      boolean runsWithSpec =
+          m.answers() && m.pod() instanceof PodState.Present pod && !s.isOutdated(m, pod);
+      boolean wakes =
+          !s.clusterRecord().lastSeen().complete() && m.pod() instanceof PodState.Absent;
+      if (runsWithSpec || ((isProven || wakes) && s.desired().isStricterThan(all.get(m.name())))) {
         all.compute(m.name(), (_, _) -> s.desired().clientTls());
       }
     }
     return all;
   }
 
-  /// Records stricter client TLS before the step creates a Pod with it. That Pod may serve and be
-  /// lost before the operator sees it.
-  static Stream<Step> withClientTlsRecorded(Situation s, Step step) {
-    ClusterRecord.LastSeen old = s.clusterRecord().lastSeen();
-    if (!(step instanceof Step.CreatePod)
-        || s.canary().getsOldSettings(step.member())
-        || !s.desired().isStricterThan(old.clientTls().get(step.member()))) {
+  /// Records what a new Pod gets before the step creates it: unproven settings, or stricter client
+  /// TLS. That Pod may serve and be lost before the operator sees it.
+  static Stream<Step> withSettingsRecorded(Situation s, Step step) {
+    ObservedMember member = s.member(step.member());
+    if (!(step instanceof Step.CreatePod) || member == null) {
       return Stream.of(step);
     }
-    var all = new TreeMap<>(old.clientTls());
-    all.put(step.member(), s.desired().clientTls());
-    var seen =
-        new ClusterRecord.LastSeen(
-            old.voters(), old.complete(), old.podSettings(), all, old.highestRevision());
-    String reason = "recording the client TLS of " + step.member();
-    return Stream.of(new Step.UpdateClusterState(s.clusterRecord().seeing(seen), reason), step);
+    Optional<Step> before = s.canary().volunteer(member).or(() -> recordClientTls(s, member));
+    return Stream.concat(before.stream(), Stream.of(step));
+  }
+
+  private static Optional<Step> recordClientTls(Situation s, ObservedMember member) {
+    ClusterRecord.LastSeen seen = s.clusterRecord().lastSeen();
+    TlsSpec.ClientAuth own = seen.clientTls().get(member.name());
+    TlsSpec.ClientAuth next = s.canary().leastClientTls(member.name());
+    return next != null && (own == null || next.compareTo(own) < 0)
+        ? Optional.of(
+            new Step.UpdateClusterState(
+                s.clusterRecord().seeing(seen.withClientTls(member.name(), next)),
+                "recording the client TLS of " + member.name()))
+        : Optional.empty();
   }
 
   /// Whether the cluster has bootstrapped. If its record was lost, a member ID or the ConfigMap
@@ -165,12 +172,18 @@ public final class RecordRules {
           StoreMemberRecord.Outage.extend(before, s.observed().now(), false),
           s.diagnose(listed).why());
     }
+    boolean isUnreadyCanary = s.canary().isUnready(member);
     boolean isWell =
-        !member.isDegraded() && (listed.healthy() || (before == null && !isDown(member)));
+        !member.isDegraded()
+            && !isUnreadyCanary
+            && (listed.healthy() || (before == null && !isDown(member)));
     if (isWell || s.hibernates()) {
       return whenHealthy;
     }
     MemberDiagnosis diagnosis = s.diagnose(listed);
+    if (isUnreadyCanary && !diagnosis.why().equals(member.record().reason())) {
+      before = null;
+    }
     boolean counts =
         before == null
             || (s.desired().failurePolicy().replaceAutomatically()

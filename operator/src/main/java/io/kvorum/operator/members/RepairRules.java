@@ -2,6 +2,7 @@ package io.kvorum.operator.members;
 
 import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.MemberPhase;
+import io.kvorum.operator.model.Canary;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.ListedMember;
@@ -65,7 +66,7 @@ public final class RepairRules {
     return s.observed().members().stream()
         .filter(member -> belongs(s, member))
         .flatMap(member -> Stream.concat(repairVolume(s, member), repairPod(s, member).stream()))
-        .flatMap(step -> RecordRules.withClientTlsRecorded(s, step));
+        .flatMap(step -> RecordRules.withSettingsRecorded(s, step));
   }
 
   /// Whether the member belongs to the cluster. The seed of a bootstrapped cluster does so before
@@ -129,19 +130,11 @@ public final class RepairRules {
       return delete(member, pod, "it may now share a node with another member");
     }
     boolean down = !member.answers() && !pod.ready();
-    boolean retries = s.needsNewPod(member, pod) && !s.canary().isAwaitedBy(member.name());
-    if (down && retries) {
-      return delete(member, pod, "it is down; retrying with the current Pod spec");
-    }
-    if (s.canary().failsWithOldSettings(member, pod)
-        && !s.operationIs(ChangeType.UPDATE_MEMBER, member.name())
-        && !restartsAnother(s)
-        && !changesMembers(s)) {
-      return Optional.of(
-          s.begin(ChangeType.UPDATE_MEMBER, member.name(), "it fails with the old Pod spec"));
-    }
-    if (isCutOffByItsPod(s, member) && retries && !s.remediation(member).keepsPod()) {
-      return delete(member, pod, "it has no leader; retrying with the current Pod spec");
+    if (s.needsNewPod(member, pod)) {
+      Optional<Step> retry = retry(s, member, pod, down);
+      if (retry.isPresent()) {
+        return retry;
+      }
     }
     ListedMember listed = s.listingOf(member);
     if (down && listed != null && cannotJoin(s, listed, pod)) {
@@ -161,18 +154,29 @@ public final class RepairRules {
     return Optional.empty();
   }
 
-  /// A change of the membership gets its time, or it and an update would keep ending each other.
-  private static boolean changesMembers(Situation s) {
-    return s.hasQuorum()
-        && s.operationIsYoungerThan(MembershipRules.LEARNER_START_LIMIT)
-        && s.operation().orElseThrow().type() != ChangeType.UPDATE_MEMBER;
+  /// The next step towards the spec's settings for a member that does not work with others.
+  private static Optional<Step> retry(
+      Situation s, ObservedMember member, PodState.Present pod, boolean down) {
+    Canary canary = s.canary();
+    if (down || (isCutOffByItsPod(s, member) && !s.remediation(member).keepsPod())) {
+      String why =
+          (down ? "it is down" : "it has no leader") + "; retrying with the current Pod spec";
+      Optional<Step> step =
+          canary.isAwaitedBy(member.name()) ? canary.volunteer(member) : delete(member, pod, why);
+      if (step.isPresent()) {
+        return step;
+      }
+    }
+    return canary.failsWithOldSettings(member, pod) && !restartsCanary(s)
+        ? Optional.of(canary.enlist(member, "it fails with the old Pod spec"))
+        : Optional.empty();
   }
 
-  /// Whether the member that is being updated is about to get its new Pod.
-  private static boolean restartsAnother(Situation s) {
+  /// Whether a canary is about to get its new Pod.
+  private static boolean restartsCanary(Situation s) {
     return s.observed().members().stream()
         .anyMatch(other ->
-            s.operationIs(ChangeType.UPDATE_MEMBER, other.name())
+            s.canary().includes(other.name())
                 && !other.answers()
                 && (other.pod() instanceof PodState.Present pod
                     ? s.isOutdated(other, pod) && (!pod.terminating() || stopsSoon(other))
@@ -184,12 +188,11 @@ public final class RepairRules {
     boolean anotherRestarts =
         s.operation()
             .filter(o -> o.type() == ChangeType.UPDATE_MEMBER)
-            .filter(o -> !o.target().equals(member.name()))
             .map(o -> s.member(o.target()))
             .filter(other -> !s.canary().worksWithNewSettings(other))
             .isPresent();
     return member.isCutOff()
-        && !anotherRestarts
+        && (!anotherRestarts || s.canary().includes(member.name()))
         && (s.listKnown() || s.spread().voters().stream().allMatch(RepairRules::stays));
   }
 
@@ -232,7 +235,7 @@ public final class RepairRules {
         startsAs,
         initialCluster(s, member),
         s.schemeOf(member),
-        s.wantsSuspended(member) || s.isCanary(member) ? PodState.Role.SUSPENDED : role,
+        s.wantsSuspended(member) || s.isOnTrial(member) ? PodState.Role.SUSPENDED : role,
         votes ? "" : predecessor(s, member),
         s.avoided(member),
         reason);

@@ -29,7 +29,7 @@ public final class RolloutRules {
     List<ListedMember> learners =
         s.learners().stream().filter(listed -> listed.member() != null).toList();
     boolean noRoom =
-        learners.stream().anyMatch(listed -> lacksRoom(s, listed))
+        learners.stream().anyMatch(RolloutRules::lacksRoom)
             || s.observed().rejected().steps().keySet().stream()
                 .anyMatch(
                     step -> step instanceof Step.CreateVolume || step instanceof Step.CreatePod);
@@ -53,10 +53,8 @@ public final class RolloutRules {
                     "its Pod cannot be scheduled; a new learner is added after the voters are updated"));
   }
 
-  /// The new settings may be what fits no node, so a repair tries the old ones first.
-  private static boolean lacksRoom(Situation s, ListedMember listed) {
+  private static boolean lacksRoom(ListedMember listed) {
     return listed.member() != null
-        && !s.canary().precedesOldSettings(listed.member())
         && listed.member().pod() instanceof PodState.Present pod
         && pod.problem() == PodState.Problem.UNSCHEDULABLE;
   }

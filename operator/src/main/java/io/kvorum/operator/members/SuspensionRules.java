@@ -28,7 +28,7 @@ public final class SuspensionRules {
       return Optional.empty();
     }
     if (member.isSuspended()) {
-      return s.wantsSuspended(member) || s.isCanary(member)
+      return s.wantsSuspended(member) || s.isOnTrial(member)
           ? Optional.empty()
           : Optional.of(
               DataSafety.withoutPod(

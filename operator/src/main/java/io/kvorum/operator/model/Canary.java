@@ -2,24 +2,29 @@ package io.kvorum.operator.model;
 
 import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.MemberPhase;
+import io.kvorum.crds.TlsSpec;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Chooses between the old Pod settings, which last worked, and the new ones of the spec. Either
 /// may be the broken ones.
 ///
-/// 1. New settings are proven once a member has a leader with them. Then every Pod gets them.
-/// 2. Until then one member, the canary, tries them. The other voters get the old ones, or a wrong
-///    image and one lost Pod would cost the quorum for good.
-/// 3. A voter that fails with the old ones becomes a canary too, through an `UpdateMember`. So rule
-///    2 may wait for a canary that never comes.
+/// 1. New settings are proven once a member works with them. Then every Pod gets them.
+/// 2. Until then only a recorded canary gets them. The others get the old ones, or a wrong image
+///    and one lost Pod would cost the quorum for good.
+/// 3. A member that fails with the old ones becomes a canary too.
 ///
 /// A cluster that wakes has no quorum to lose. It starts with the spec until that is seen to fail.
 public record Canary(Situation s) {
-  /// How long the old settings may fail or be rejected before a voter tries the new ones.
-  private static final Duration OLD_SETTINGS_LIMIT = Duration.ofMinutes(2);
+  /// How long a member may fail with some settings before they get the blame.
+  private static final Duration FAILURE_LIMIT = Duration.ofMinutes(2);
 
   /// Rule 1.
   public boolean provesNewSettings() {
@@ -28,7 +33,11 @@ public record Canary(Situation s) {
   }
 
   public boolean worksWithNewSettings(ObservedMember member) {
-    return member.seesLeader() && hasNewSettings(member);
+    return works(member) && hasNewSettings(member);
+  }
+
+  private static boolean works(ObservedMember member) {
+    return member.seesLeader() && (member.isReady() || member.isDegraded());
   }
 
   /// Whether the member's next Pod is built from the old settings.
@@ -36,100 +45,79 @@ public record Canary(Situation s) {
     return !s.observed().rejected().acceptsPod() || isAwaitedBy(name);
   }
 
+  /// The weakest client TLS that the member's next Pod may have; null for plaintext.
+  ///
+  /// The old settings may come from an edit that never reached this member. So it keeps its own
+  /// client TLS, as far as the spec still asks for it. A new member takes the strictest of all.
+  public TlsSpec.@Nullable ClientAuth leastClientTls(String name) {
+    Map<String, TlsSpec.ClientAuth> all = s.clusterRecord().lastSeen().clientTls();
+    ObservedMember member = s.member(name);
+    TlsSpec.ClientAuth own =
+        member != null && member.record().phase().votes()
+            ? all.get(name)
+            : all.values().stream().min(Comparator.naturalOrder()).orElse(null);
+    return getsOldSettings(name) && s.desired().isStricterThan(own) ? own : s.desired().clientTls();
+  }
+
   /// Rule 2.
   public boolean isAwaitedBy(String name) {
-    ObservedMember member = s.member(name);
+    return isUnproven() && s.member(name) != null && !includes(name);
+  }
+
+  private boolean isUnproven() {
     String proven = s.clusterRecord().lastSeen().podSettings();
-    if (member == null
-        || proven == null
-        || proven.equals(s.desired().podSettings())
-        || s.operationIs(ChangeType.UPDATE_MEMBER, name)
-        || wakes()) {
-      return false;
-    }
-    if (!member.record().phase().votes()) {
-      return replacesRemovedCopy(member);
-    }
-    return (expectsSuccessor() && !s.wasReplaced(name))
-        || members().stream()
-            .anyMatch(other -> !other.equals(member) && mayBeCanary(other, member));
+    return proven != null && !proven.equals(s.desired().podSettings()) && !wakes();
   }
 
-  /// A degraded voter that is cut off leaves before its successor joins, so that one is no canary.
-  /// If it fails, the next ones try the new and the old settings in turns.
-  private boolean replacesRemovedCopy(ObservedMember member) {
-    int attempt = attempt(member);
-    return attempt == 1 || (attempt % 2 == 1 && needsRepair());
+  /// Whether the member is a canary. The target of a rolling restart is one too.
+  public boolean includes(String name) {
+    return recorded().contains(name) || s.operationIs(ChangeType.UPDATE_MEMBER, name);
   }
 
-  /// Whether the next successor gets the old settings if this one fails.
-  public boolean precedesOldSettings(ObservedMember learner) {
-    int attempt = attempt(learner);
-    return attempt > 0 && attempt % 2 == 0 && needsRepair() && !provesNewSettings();
+  private List<String> recorded() {
+    return s.clusterRecord().lastSeen().canaries();
   }
 
-  private boolean needsRepair() {
+  /// The canaries that stay on record: those that exist and do not work yet.
+  public List<String> pending() {
+    return recorded().stream()
+        .filter(name -> Stream.ofNullable(s.member(name)).anyMatch(member -> !works(member)))
+        .toList();
+  }
+
+  /// Records a member that needs a new Pod as a canary, if the cluster can spare it.
+  public Optional<Step> volunteer(ObservedMember member) {
+    return isUnproven()
+            && s.observed().rejected().acceptsPod()
+            && !recorded().contains(member.name())
+            && (includes(member.name()) || canSpare(member))
+        ? Optional.of(enlist(member, "it tries the new Pod spec first"))
+        : Optional.empty();
+  }
+
+  public Step enlist(ObservedMember member, String reason) {
+    return new Step.UpdateClusterState(
+        s.clusterRecord().seeing(s.clusterRecord().lastSeen().withCanary(member.name())),
+        member.name() + " is a canary: " + reason);
+  }
+
+  /// One voter can be spared while the others are a quorum. A new member can be spared unless it
+  /// takes the place of a voter that has left.
+  private boolean canSpare(ObservedMember member) {
     List<ObservedMember> voters = s.spread().voters();
-    int missing = s.desired().replicas() - voters.size();
-    return missing == 1
-        || isBetweenSizes()
-        || (voters.size() > 1
-            && missing > 1
-            && voters.stream().allMatch(voter -> attempt(voter) < 1));
-  }
-
-  /// The size may have been raised since the removal. Then a repair ends at the next odd one.
-  private boolean isBetweenSizes() {
-    int voters = s.spread().voters().size();
-    return voters % 2 == 0 && voters < s.desired().replicas();
-  }
-
-  /// Which successor of a removed degraded voter this is, counted from 1.
-  private int attempt(ObservedMember member) {
-    ClusterRecord.Replacement latest = s.clusterRecord().lastReplacement();
-    return latest != null
-            && latest.degradation() != null
-            && (isBetweenSizes()
-                || s.spread().voters().stream().noneMatch(voter -> s.wasReplaced(voter.name())))
-        ? member.serial() - latest.degradation().firstSerial() + 1
-        : 0;
-  }
-
-  /// Rule 3 for the first such successor. Later ones get the full time to start.
-  public boolean givesUpSuccessor(ObservedMember learner) {
-    return attempt(learner) == 1
-        && !learner.seesLeader()
-        && s.catchUp(learner).isEmpty()
-        && learner.pod() instanceof PodState.Present pod
-        && s.needsNewPod(learner, pod)
-        && (s.isCrashLooping(learner)
-            || learner.has(PodState.Problem.IMAGE)
-            || (!learner.isReady() && !s.operationIsYoungerThan(OLD_SETTINGS_LIMIT)));
+    if (!member.record().phase().votes()) {
+      return voters.size() >= s.desired().replicas()
+          || (voters.size() % 2 == 1 && !s.operationIs(ChangeType.REPLACE_MEMBER, member.name()));
+    }
+    long others = voters.stream().filter(each -> !each.equals(member) && each.seesLeader()).count();
+    return members().stream().noneMatch(each -> includes(each.name()))
+        && (voters.size() == 1 || others >= Situation.quorum(voters.size()));
   }
 
   private boolean wakes() {
     return !s.clusterRecord().lastSeen().complete()
         && members().stream()
             .noneMatch(each -> each.answers() || isUnreachable(each) || failsWithNewSettings(each));
-  }
-
-  /// A successor is the canary even while it has no Pod.
-  private boolean expectsSuccessor() {
-    return s.clusterRecord().lastReplacement() != null
-        && (s.spread().voters().size() < s.desired().replicas()
-            || s.operation().filter(o -> o.type() == ChangeType.REPLACE_MEMBER).isPresent());
-  }
-
-  /// An outdated Pod that is down, or was cut off first, may be the canary of an earlier edit. A
-  /// canary may also be between two Pods.
-  private boolean mayBeCanary(ObservedMember other, ObservedMember waiting) {
-    boolean hasPod = other.pod() instanceof PodState.Present;
-    boolean getsPod = other.record().phase().votes() && DataSafety.hasData(other);
-    boolean isDown = !other.answers() && (hasPod || waiting.pod() instanceof PodState.Present);
-    boolean failedFirst = isUnreachable(other) && !isUnreachable(waiting);
-    return s.operationIs(ChangeType.UPDATE_MEMBER, other.name())
-        || hasNewSettings(other)
-        || ((hasPod || getsPod) && (isDown || failedFirst));
   }
 
   /// Only a cluster with a quorum records this.
@@ -139,12 +127,41 @@ public record Canary(Situation s) {
 
   /// Rule 3, for a Pod that may be deleted. No outage is timed without a quorum.
   public boolean failsWithOldSettings(ObservedMember member, PodState.Present pod) {
-    StoreMemberRecord.Outage outage = member.record().outage();
-    return s.needsNewPod(member, pod)
-        && s.objection(DataSafety.withoutPod(member, pod, "")).isEmpty()
-        && (pod.problem() != PodState.Problem.NONE || s.isCrashLooping(member))
+    if (includes(member.name())
+        || !s.needsNewPod(member, pod)
+        || s.objection(DataSafety.withoutPod(member, pod, "")).isPresent()) {
+      return false;
+    }
+    if (member.record().phase() == MemberPhase.LEARNER && s.hasQuorum()) {
+      return !member.seesLeader()
+          && s.catchUp(member).isEmpty()
+          && !s.operationIsYoungerThan(FAILURE_LIMIT);
+    }
+    return (pod.problem() != PodState.Problem.NONE || s.isCrashLooping(member))
         && (member.answers() ? isStranded(member) : !pod.ready() && !awaitsNode(member))
-        && (!s.hasQuorum() || (outage != null && isOverdue(outage.since())));
+        && (!s.hasQuorum() || isOverdue(member));
+  }
+
+  /// Whether a voter has started as the first with the new settings, and is not ready although the
+  /// others serve. Its outage counts from then on.
+  public boolean isUnready(ObservedMember member) {
+    return member.record().phase().votes()
+        && member.answers()
+        && !member.isReady()
+        && !member.isDegraded()
+        && !s.isCrashLooping(member)
+        && DataSafety.pinsVolume(member.pod())
+        && s.catchUp(member).isEmpty()
+        && s.hasQuorum()
+        && hasNewSettings(member)
+        && members().stream().noneMatch(this::worksWithNewSettings)
+        && members().stream().anyMatch(Canary::works);
+  }
+
+  /// Whether the member's outage has lasted long enough to blame its settings.
+  boolean isOverdue(ObservedMember member) {
+    StoreMemberRecord.Outage outage = member.record().outage();
+    return outage != null && isOverdue(outage.since());
   }
 
   /// Whether nothing but its settings explains why a member has no leader. A voter that is down, or
@@ -191,7 +208,7 @@ public record Canary(Situation s) {
   }
 
   private boolean isOverdue(Instant since) {
-    return !s.observed().now().isBefore(since.plus(OLD_SETTINGS_LIMIT));
+    return !s.observed().now().isBefore(since.plus(FAILURE_LIMIT));
   }
 
   private boolean isNodeDown(ObservedMember member) {
@@ -199,7 +216,7 @@ public record Canary(Situation s) {
     return node != null && !node.ready();
   }
 
-  private boolean hasNewSettings(ObservedMember member) {
+  boolean hasNewSettings(ObservedMember member) {
     return member.pod() instanceof PodState.Present pod && !s.isOutdated(member, pod);
   }
 

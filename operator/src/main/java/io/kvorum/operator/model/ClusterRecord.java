@@ -3,8 +3,11 @@ package io.kvorum.operator.model;
 import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.TlsSpec;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// What the operator must remember of a cluster. It is stored in a StoreState, as JSON with these
@@ -33,41 +36,46 @@ public record ClusterRecord(
   /// The change in progress. It is saved with optimistic locking before the change is made, so only
   /// one of two operators can make it.
   public record Operation(
-      long id,
-      ChangeType type,
-      String target,
-      Instant startedAt,
-      String reason,
-      @Nullable Degradation degradation) {}
+      long id, ChangeType type, String target, Instant startedAt, String reason) {}
 
   /// The latest replacement of a member.
-  public record Replacement(
-      String member, Instant at, String reason, @Nullable Degradation degradation) {}
-
-  /// Marks the replacement of a member that was degraded when it began.
   ///
-  /// @param reason is only shown
-  /// @param firstSerial the lowest serial that its successor can have
-  public record Degradation(String member, String reason, int firstSerial) {}
+  /// @param degraded whether the member was degraded when its replacement began
+  public record Replacement(String member, Instant at, String reason, boolean degraded) {}
 
   /// What is needed when the members no longer respond.
   ///
   /// @param voters the number of voters in the last member list
   /// @param complete whether the cluster has had all its voters since it was created or woken
-  /// @param podSettings the last settings with which a member ran
-  /// @param clientTls what each member's last Pod asked of clients; no entry if it had no TLS
+  /// @param podSettings the last settings with which a member worked
+  /// @param canaries the members that may get unproven settings; see [Canary]
+  /// @param clientTls the least that each member's next Pod asks of clients, as far as the spec
+  ///   still does; no entry for plaintext
   /// @param highestRevision it is saved only without a quorum, so that a busy store costs no writes
   public record LastSeen(
       int voters,
       boolean complete,
       @Nullable String podSettings,
+      List<String> canaries,
       Map<String, TlsSpec.ClientAuth> clientTls,
       long highestRevision) {
-    public static final LastSeen NOTHING = new LastSeen(0, false, null, Map.of(), 0);
+    public static final LastSeen NOTHING = new LastSeen(0, false, null, List.of(), Map.of(), 0);
 
-    /// A stored record may lack the map.
+    /// A stored record lacks what is empty.
     public LastSeen {
+      canaries = Objects.requireNonNullElse(canaries, List.of());
       clientTls = Objects.requireNonNullElse(clientTls, Map.of());
+    }
+
+    public LastSeen withCanary(String member) {
+      List<String> all = Stream.concat(canaries.stream(), Stream.of(member)).toList();
+      return new LastSeen(voters, complete, podSettings, all, clientTls, highestRevision);
+    }
+
+    public LastSeen withClientTls(String member, TlsSpec.ClientAuth auth) {
+      var all = new TreeMap<>(clientTls);
+      all.put(member, auth);
+      return new LastSeen(voters, complete, podSettings, canaries, all, highestRevision);
     }
   }
 
@@ -77,7 +85,12 @@ public record ClusterRecord(
         Objects.equals(id, clusterId)
             ? lastSeen
             : new LastSeen(
-                lastSeen.voters, lastSeen.complete, lastSeen.podSettings, lastSeen.clientTls, 0);
+                lastSeen.voters,
+                lastSeen.complete,
+                lastSeen.podSettings,
+                lastSeen.canaries,
+                lastSeen.clientTls,
+                0);
     return new ClusterRecord(
         true,
         id,
@@ -91,17 +104,8 @@ public record ClusterRecord(
   }
 
   public ClusterRecord begin(ChangeType type, String target, Instant now, String reason) {
-    return begin(type, target, now, reason, null);
-  }
-
-  public ClusterRecord begin(
-      ChangeType type,
-      String target,
-      Instant now,
-      String reason,
-      @Nullable Degradation degradation) {
     long id = lastOperationId + 1;
-    var begun = new Operation(id, type, target, now, reason, degradation);
+    var begun = new Operation(id, type, target, now, reason);
     return new ClusterRecord(
         bootstrapped,
         clusterId,

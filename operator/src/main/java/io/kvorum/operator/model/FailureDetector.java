@@ -88,8 +88,11 @@ public final class FailureDetector {
       MemberDiagnosis found = ofDegradation("it is degraded: " + up.degradation());
       return isFull ? ifDataFits(found) : found;
     }
+    String advice = "check NetworkPolicies and DNS for port " + Naming.PEER_PORT;
+    if (s.canary().isUnready(member)) {
+      return ofCanary(advice);
+    }
     if (up.leaderId().isEmpty()) {
-      String advice = "check NetworkPolicies and DNS for port " + Naming.PEER_PORT;
       return member.has(Problem.UNREADY) && s.hasQuorum()
           ? ownFault(Reason.NO_LEADER, "it has no leader", advice)
           : waits(Reason.NO_LEADER, "it has no leader", advice);
@@ -100,6 +103,19 @@ public final class FailureDetector {
             Reason.STARTING,
             "it has not applied its promotion to voter yet",
             "it catches up by itself");
+  }
+
+  /// The operator neither replaces a canary nor undoes the edit, so only its owner can go on. The
+  /// record has this cause from the time when the outage began to count.
+  private MemberDiagnosis ofCanary(String advice) {
+    Reason reason = member.seesLeader() ? Reason.POD_NOT_READY : Reason.NO_LEADER;
+    String why =
+        (member.seesLeader() ? "it does not become ready" : "it has no leader")
+            + " with the new Pod spec";
+    return member.has(Problem.UNREADY)
+            || (member.record().reason().equals(why) && s.canary().isOverdue(member))
+        ? needsOwner(reason, why, REVERT + ", or " + advice)
+        : waits(reason, why, advice);
   }
 
   /// A successor gets a healthy member's data, and needs a quarter of its volume for the log and
@@ -155,9 +171,9 @@ public final class FailureDetector {
     return latest != null
         && successor.isDegraded()
         && successor.seesLeader()
-        && latest.degradation() != null
-        && successor.serial() >= latest.degradation().firstSerial()
-        && s.spread().voters().stream().allMatch(voter -> voter.serial() <= successor.serial())
+        && latest.degraded()
+        && s.spread().voters().stream()
+            .allMatch(voter -> voter.serial() <= successor.serial() && !s.wasReplaced(voter.name()))
         && since.isBefore(latest.at().plus(RELAPSE));
   }
 

@@ -21,7 +21,7 @@ public record Move(ListedMember voter, String why, Spread.Avoided avoided, boole
   private static final Duration RETRY_INTERVAL = Duration.ofHours(1);
 
   /// The move that is due. Failures go first. So do rolling restarts, except that they may be
-  /// waiting for a degraded voter.
+  /// waiting for a degraded or unready voter.
   static Optional<Move> of(Situation s) {
     if (s.desired().replicas() == 0
         || s.healthyVoters() < s.voters().size()
@@ -31,7 +31,9 @@ public record Move(ListedMember voter, String why, Spread.Avoided avoided, boole
     List<ListedMember> own = s.ownVoters().stream().sorted(Comparator.comparing(s::leads)).toList();
     boolean mayTry = s.desired().failurePolicy().replaceAutomatically() && nextAttempt(s).isEmpty();
     if (awaitsRestart(s)) {
-      return mayTry ? ofDegraded(s, own) : Optional.empty();
+      return mayTry
+          ? ofDegraded(s, own).or(() -> ofUnready(s, own).filter(move -> move.holdsUpRollout(s)))
+          : Optional.empty();
     }
     return ofVolume(s, own)
         .or(() ->
@@ -57,6 +59,11 @@ public record Move(ListedMember voter, String why, Spread.Avoided avoided, boole
             && MaintenanceWindow.isOpen(s.desired().maintenanceWindows(), s.observed().now()));
   }
 
+  /// Whether the voter has the new settings, and another works with them.
+  private boolean holdsUpRollout(Situation s) {
+    return s.canary().hasNewSettings(member(voter)) && s.canary().provesNewSettings();
+  }
+
   private static Optional<Move> ofVolume(Situation s, List<ListedMember> own) {
     return own.stream()
         .filter(listed -> member(listed).hasOutdatedVolume() && s.dataFits())
@@ -71,9 +78,12 @@ public record Move(ListedMember voter, String why, Spread.Avoided avoided, boole
   private static Optional<Move> ofDegraded(Situation s, List<ListedMember> own) {
     return Stream.concat(
             own.stream()
-                .flatMap(listed ->
-                    s.recordedDegradation(listed).stream()
-                        .map(begun -> offItsNode(s, listed, begun.reason()))),
+                .filter(s::isReplacedAsDegraded)
+                .map(listed ->
+                    offItsNode(
+                        s,
+                        listed,
+                        Objects.requireNonNull(s.clusterRecord().lastReplacement()).reason())),
             own.stream()
                 .filter(listed -> listed.degraded() && s.remediation(member(listed)).isDue())
                 .map(listed -> offItsNode(s, listed, s.diagnose(listed).why())))

@@ -15,7 +15,8 @@ public record Remediation(Situation s, ObservedMember member, MemberDiagnosis di
   /// The time from which the operator replaces the member; empty if it does not plan to.
   ///
   /// `minTimeBetweenReplacements` applies because the load of one replacement can make other
-  /// members look dead, but not a member that was down before it began.
+  /// members look dead, but not a member that was down before it began. Nor does the quorum depend
+  /// on a degraded voter for that long.
   public Optional<Instant> replacementTime() {
     StoreMemberRecord.Outage outage = member.record().outage();
     if (!diagnosis.remedy().replaces() || !mayBeReplaced()) {
@@ -46,6 +47,9 @@ public record Remediation(Situation s, ObservedMember member, MemberDiagnosis di
     return Optional.of(
         latest == null
                 || latest.member().equals(member.name())
+                || (latest.degraded()
+                    && s.ownVoters().stream()
+                        .anyMatch(each -> each.healthy() && s.wasReplaced(each.name())))
                 || (!moves && outage.since().isBefore(latest.at()))
             ? due
             : Collections.max(List.of(due, latest.at().plus(policy.minTimeBetweenReplacements()))));
@@ -104,7 +108,7 @@ public record Remediation(Situation s, ObservedMember member, MemberDiagnosis di
     return member.record().phase().votes()
         ? mayBeReplaced() && s.hasProvenSettings(member)
         : s.move().filter(Move::optional).isPresent()
-            || (s.listKnown() && s.ownVoters().size() >= s.wanted() && !s.isCanary(member));
+            || (s.listKnown() && s.ownVoters().size() >= s.wanted() && !s.isOnTrial(member));
   }
 
   /// What would help, and what the operator will do.

@@ -488,7 +488,7 @@ public final class Situation {
 
   /// Whether the member is a successor that is not in the member list yet. Its Pod only shows that
   /// it gets a node and its volume, and runs no store.
-  public boolean isCanary(ObservedMember member) {
+  public boolean isOnTrial(ObservedMember member) {
     return !member.seed()
         && member.record().memberId() == null
         && listingOf(member) == null
@@ -522,14 +522,17 @@ public final class Situation {
     return latest != null && latest.member().equals(name);
   }
 
-  /// The degradation for which the running operation replaces or removes this voter.
-  public Optional<ClusterRecord.Degradation> recordedDegradation(ListedMember voter) {
-    Optional<ClusterRecord.Degradation> recorded =
-        operationIs(ChangeType.REMOVE_MEMBER, voter.name())
-            ? Optional.ofNullable(clusterRecord().lastReplacement())
-                .map(ClusterRecord.Replacement::degradation)
-            : operation().map(ClusterRecord.Operation::degradation);
-    return recorded.filter(degradation -> degradation.member().equals(voter.name()));
+  /// Whether the running operation replaces or removes this voter because it was degraded.
+  public boolean isReplacedAsDegraded(ListedMember voter) {
+    ClusterRecord.Replacement latest = clusterRecord().lastReplacement();
+    return latest != null
+        && latest.degraded()
+        && latest.member().equals(voter.name())
+        && (operationIs(ChangeType.REMOVE_MEMBER, voter.name())
+            || operation()
+                .filter(
+                    o -> o.type() == ChangeType.REPLACE_MEMBER && o.startedAt().equals(latest.at()))
+                .isPresent());
   }
 
   public boolean operationIs(ChangeType kind, String target) {

@@ -20,6 +20,7 @@ import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterSpec;
 import io.kvorum.crds.TlsSpec;
 import io.kvorum.node.net.time.GoDuration;
+import io.kvorum.operator.model.Canary;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.MaintenanceWindow;
 import io.kvorum.operator.model.Naming;
@@ -34,7 +35,6 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -126,22 +126,14 @@ public final class ClusterSettings {
 
   /// The settings for a member's next Pod. They are the last ones that worked while the spec would
   /// produce an invalid Pod, or while another member is trying it.
-  ///
-  /// Those may come from an edit that never reached this member. So it keeps its own client TLS, as
-  /// far as the spec still asks for it. A new member takes the strictest of the others.
   public ClusterSettings forPod(ObservedState observed, String member) {
     String proven = observed.clusterRecord().lastSeen().podSettings();
-    if (proven == null || !new Situation(desired(), observed).canary().getsOldSettings(member)) {
+    Canary canary = new Situation(desired(), observed).canary();
+    if (proven == null || !canary.getsOldSettings(member)) {
       return this;
     }
     ClusterSettings earlier = withPodSettings(proven);
-    Map<String, TlsSpec.ClientAuth> all = observed.clusterRecord().lastSeen().clientTls();
-    boolean votes =
-        observed.members().stream()
-            .anyMatch(each -> each.name().equals(member) && each.record().phase().votes());
-    TlsSpec.ClientAuth own =
-        votes ? all.get(member) : all.values().stream().min(Comparator.naturalOrder()).orElse(null);
-    TlsSpec.ClientAuth least = desired().isStricterThan(own) ? own : desired().clientTls();
+    TlsSpec.ClientAuth least = canary.leastClientTls(member);
     return least == null || earlier.desired().isStricterThan(least)
         ? earlier
         : withClientTls(proven, least);

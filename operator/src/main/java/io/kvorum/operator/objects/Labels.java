@@ -82,7 +82,7 @@ public final class Labels {
   /// On a claim that a recovery has kept: the name of its StoreCluster.
   public static final String RETIRED_FROM = "kvorum.io/retired-from";
 
-  /// On a claim that a recovery has kept: the cluster ID of its data.
+  /// On the survivor's kept claim: the cluster ID of its data. Other claims may hold other stores.
   public static final String FORMER_CLUSTER_ID = "kvorum.io/former-cluster-id";
 
   /// On a claim that a recovery has kept: the old claim with the latest data.

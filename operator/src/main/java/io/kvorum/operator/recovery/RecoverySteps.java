@@ -133,7 +133,9 @@ public final class RecoverySteps {
     labels.put(Labels.CLUSTER, null);
     labels.put(Labels.CLUSTER_UID, null);
     labels.put(Labels.RETIRED_FROM, settings.naming().cluster());
-    labels.put(Labels.FORMER_CLUSTER_ID, step.recovery().formerClusterId());
+    if (step.member().equals(step.recovery().survivor())) {
+      labels.put(Labels.FORMER_CLUSTER_ID, step.recovery().formerClusterId());
+    }
     labels.put(Labels.SURVIVOR, step.recovery().survivor());
     labels.put(Labels.SUCCESSOR, step.recovery().member());
     Optional.ofNullable(step.recovery().data())

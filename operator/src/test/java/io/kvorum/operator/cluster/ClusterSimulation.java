@@ -576,7 +576,12 @@ public final class ClusterSimulation {
   }
 
   private boolean isReady(String name, Pod pod) {
-    return pod.running && store.leader() != null && !isCutOff(name) && !isDegraded(name);
+    Volume volume = kubernetes.volumes.get(name);
+    return pod.running
+        && store.leader() != null
+        && !isCutOff(name)
+        && !isDegraded(name)
+        && (volume == null || !volume.failsProbes);
   }
 
   private boolean isSlow(String name) {

@@ -73,6 +73,20 @@ final class CutOverSimulationTest {
   }
 
   @Test
+  void hibernation_stopsNoLearnerUnderTheFence() {
+    var _ = cutOverUntil(Phase.FENCED);
+    sim.agents.clear();
+    sim.agentsFit = false;
+    sim.world.scale(5);
+    sim.runUntil(() -> sim.world.runs("demo-4"));
+    sim.world.scale(0);
+    sim.run(10);
+    assertThat(sim.fenced).isTrue();
+    assertThat(sim.world.store.voters()).hasSize(3);
+    assertThat(sim.world.runs("demo-4")).isTrue();
+  }
+
+  @Test
   void hibernatedStandby_staysDown_whenACutOverIsRejected() {
     sim.world.scale(0);
     sim.runUntil(sim.world.kubernetes.pods::isEmpty);

@@ -6,10 +6,14 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
+import io.kvorum.crds.Health;
 import io.kvorum.crds.MemberStatus;
+import io.kvorum.crds.OperationType;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.operator.cluster.status.Stall;
 import io.kvorum.operator.cluster.status.StatusBuilder;
+import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.Step;
 import io.kvorum.testkit.Seeds;
@@ -113,6 +117,62 @@ final class DegradedMemberSimulationTest {
     runMinutes(3);
     assertThat(world.nextName()).isEqualTo("demo-4");
     assertThat(world.converged()).isTrue();
+  }
+
+  /// A slow start does not count towards the time that it gets to find the others.
+  @ParameterizedTest
+  @ValueSource(ints = {0, 180})
+  void canaryWhosePeerPortIsBlocked_stallsWithCauseAndNextStep(int secondsToStart) {
+    edit();
+    scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
+    cutOffNewPods();
+    Objects.requireNonNull(world.kubernetes.pods.get("demo-3")).next =
+        world.now.plusSeconds(secondsToStart);
+    scenario.awaitHealthyVoters(_ -> world.runs("demo-3"));
+    runMinutes(1);
+    assertThat(scenario.status.callsFor("demo-3")).isFalse();
+
+    scenario.runFor(Duration.ofSeconds(90));
+
+    scenario.status.requireReason(ConditionType.STALLED, Reason.NO_LEADER);
+    StoreClusterStatus status = Objects.requireNonNull(scenario.status.saved());
+    assertThat(status.health()).isEqualTo(Health.STALLED);
+    assertThat(
+            ConditionList.ifTrue(status.conditions(), ConditionType.STALLED)
+                .orElseThrow()
+                .message())
+        .contains("demo-3", "it has no leader", "revert the last spec change", "port 2380");
+    volume("demo-3").cutOff = false;
+    runMinutes(3);
+    scenario.status.requireHealthy();
+    assertThat(world.members()).containsExactly("demo-1", "demo-2", "demo-3");
+  }
+
+  /// Its leader's heartbeats arrive, but its own reads get no answer.
+  @Test
+  void canaryWhosePeerPortIsBlockedOneWay_stallsAndProvesNothing() {
+    edit();
+    scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
+    volume("demo-3").failsProbes = true;
+    runMinutes(3);
+
+    scenario.status.reportNow();
+    assertThat(Objects.requireNonNull(scenario.status.saved()).health()).isEqualTo(Health.STALLED);
+    assertThat(Stall.of(world.desired, world.observe()).orElseThrow().why())
+        .contains("it does not become ready", "revert the last spec change", "port 2380");
+    assertThat(world.kubernetes.clusterRecord.lastSeen().podSettings()).isNotEqualTo("new");
+    volume("demo-3").failsProbes = false;
+    runMinutes(3);
+    scenario.status.requireHealthy();
+  }
+
+  @Test
+  void laterMemberOfARolloutThatStaysUnready_isReplaced() {
+    edit();
+    scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
+    scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
+    volume("demo-2").failsProbes = true;
+    requireReplaced("demo-2");
   }
 
   @ParameterizedTest
@@ -397,10 +457,10 @@ final class DegradedMemberSimulationTest {
         });
   }
 
-  /// No owner helps, and the fault ends only for a canary that is cut off, which is not replaced.
+  /// The fault never ends. Only for a canary that is cut off may the status call a person.
   @Test
   @Tag("slow")
-  void degradationAmongEditsAndScaling_endsWithoutAPerson() {
+  void degradationAmongEditsAndScaling_endsOrCallsAPerson() {
     Seeds.forEach(
         40,
         random -> {
@@ -436,11 +496,17 @@ final class DegradedMemberSimulationTest {
                       .isTrue();
           changeAtRandom(faults, random);
 
-          faults.awaitHealthyVoters(_ ->
-              !world.members().contains(victim)
-                  || (volume.cutOff && isAloneWithNewSettings(world, victim)));
-          volume.cutOff = false;
+          faults.awaitHealthyVoters(
+              _ -> !world.members().contains(victim) || faults.status.callsFor(victim));
           world.afterTick = () -> {};
+          if (world.members().contains(victim)) {
+            assertThat(volume.cutOff && isAloneWithNewSettings(world, victim))
+                .as("a false alarm: %s", faults.status.saved())
+                .isTrue();
+            faults.status.requireStalled();
+            world.ask(OperationType.REPLACE_MEMBER, victim);
+            faults.awaitHealthyVoters(_ -> !world.members().contains(victim));
+          }
           faults.calmDown();
           assertThat(world.kubernetes.pods.values())
               .allMatch(pod ->

@@ -124,6 +124,9 @@ final class FakeKubernetes {
     /// A member that runs on it does not answer the operator in time.
     boolean missesCalls;
 
+    /// Its member has a leader, but is not ready and does not say why.
+    boolean failsProbes;
+
     /// Not 0 if its keys differ from those that were written.
     int wrongKeys;
 

@@ -101,6 +101,34 @@ final class LostPodSimulationTest {
   }
 
   @Test
+  void successorThatGotAnOvertakenEdit_returnsStrict() {
+    var run = new Run(Clients.REQUIRED, true);
+    run.edit(Clients.PLAINTEXT, Rest.VALID);
+    run.until(() -> run.ran.get("demo-2") == Clients.PLAINTEXT);
+    run.edit(Clients.REQUIRED, Rest.REJECTED);
+    run.volume("demo-3").cutOff = true;
+    run.until(() -> run.sim.world.serves("demo-4"));
+    run.pass(Duration.ofMinutes(1));
+
+    assertThat(run.recreate("demo-4")).isEqualTo(Clients.REQUIRED);
+  }
+
+  @Test
+  void podThatGotStricterFromAnOvertakenEdit_returnsStrict() {
+    var run = new Run(Clients.PLAINTEXT, true);
+    run.edit(Clients.REQUIRED, Rest.VALID);
+    run.until(() -> run.ran.get("demo-2") == Clients.REQUIRED);
+    run.edit(Clients.REQUIRED, Rest.REJECTED);
+    assertThat(run.recreate("demo-1")).isEqualTo(Clients.REQUIRED);
+    String strict = run.kubernetes.clusterRecord.lastSeen().podSettings();
+    run.edit(Clients.PLAINTEXT, Rest.VALID);
+    run.until(() -> !Objects.equals(strict, run.kubernetes.clusterRecord.lastSeen().podSettings()));
+    run.edit(Clients.REQUIRED, Rest.REJECTED);
+
+    assertThat(run.recreate("demo-1")).isEqualTo(Clients.REQUIRED);
+  }
+
+  @Test
   void tlsThatWasTurnedOff_needsACanaryAgain() {
     var run = new Run(Clients.REQUIRED, true);
     run.edit(Clients.PLAINTEXT, Rest.VALID);
@@ -406,12 +434,7 @@ final class LostPodSimulationTest {
     run.sim.world.hasWitness = true;
     run.volume("demo-3").cutOff = true;
     run.edit(Clients.TLS, Rest.NEWER);
-    run.sim.onNewPod =
-        name -> {
-          if (name.equals("demo-4")) {
-            run.breakPod(name, defect);
-          }
-        };
+    run.breakNewPods("1.0.0", defect);
     run.until(() -> run.kubernetes.pods.containsKey("demo-4"));
     run.pass(Duration.ofMinutes(5));
 
@@ -419,7 +442,7 @@ final class LostPodSimulationTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"NEWER, 3, 3", "WRONG, 3, 13", "WRONG, 5, 13"})
+  @CsvSource({"NEWER, 3, 13", "WRONG, 3, 13", "WRONG, 5, 13"})
   void successorThatFailsWithTheOldSettings_isFollowedByOneThatWorks(
       Rest edit, int replicas, int minutes) {
     var run = new Run(Clients.TLS, true);

@@ -204,7 +204,7 @@ final class ObserverTest {
         Demo.state(
             ClusterRecord.NONE
                 .formed("a1")
-                .seeing(new ClusterRecord.LastSeen(3, true, null, Map.of(), 8))
+                .seeing(new ClusterRecord.LastSeen(3, true, null, List.of(), Map.of(), 8))
                 .recovering(recovery)));
     String pods = "/api/v1/namespaces/default/pods?labelSelector=";
     has(

@@ -275,11 +275,10 @@ final class PlanScript {
                 ChangeType.valueOf(operation[0]),
                 operation[1],
                 ago(operation.length > 2 ? operation[2] : "0m"),
-                "test",
-                null),
+                "test"),
         replaced.length < 2
             ? null
-            : new ClusterRecord.Replacement(replaced[0], ago(replaced[1]), "test", null),
+            : new ClusterRecord.Replacement(replaced[0], ago(replaced[1]), "test", false),
         null,
         1,
         DataOrigin.NONE,
@@ -287,6 +286,7 @@ final class PlanScript {
             Integer.parseInt(cluster.getOrDefault("lastVoters", "" + voters)),
             desired().replicas() > 0,
             cluster.getOrDefault("proven", "pod"),
+            Stream.ofNullable(cluster.get("canary")).toList(),
             Map.of(),
             0));
   }

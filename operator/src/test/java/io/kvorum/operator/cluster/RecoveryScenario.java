@@ -204,6 +204,18 @@ final class RecoveryScenario {
     requireFailure(request, Reason.RECOVERY_BLOCKED);
   }
 
+  /// The Job would fill the next volume of that name.
+  void loseStateAndVolumeOfJob() {
+    world.recoveries.jobsAreSlow = true;
+    var _ = beginRestore();
+    faults.awaitHealthyVoters(_ -> world.recoveries.hasJobs());
+    kubernetes.requests.clear();
+    world.loseState();
+    world.recoveries.fencedVolumes.clear();
+    faults.awaitHealthyVoters(faults::isDone);
+    assertThat(world.recoveries.hasJobs()).as("Jobs are left").isFalse();
+  }
+
   /// A Restore comes while the members start, and no record has their cluster's ID.
   void restoreBeforeTheIdIsKnown(boolean adopts, boolean namesIt) {
     world.scale(3);

@@ -41,6 +41,11 @@ final class RecoverySimulationTest {
   }
 
   @Test
+  void jobThatHasLostItsRecordAndItsVolume_isDeleted() {
+    run(RecoveryScenario::loseStateAndVolumeOfJob);
+  }
+
+  @Test
   void deletedClaim_keepsItsCrashLoopingPod() {
     run(RecoveryScenario::recoverBesideDeletedClaim);
   }

@@ -13,10 +13,12 @@ import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.cluster.status.StepResult;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.model.Decision;
+import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.VolumeState;
@@ -263,17 +265,25 @@ final class StatusChecker {
                 world.desired.runsEtcd() ? "Etcd" : "Kvorum",
                 Math.min(world.desired.volumeBytes(), FakeKubernetes.VOLUME_BYTES),
                 world.desired.quota().bytes(),
-                world.desired.failurePolicy().replaceAfter().toSeconds()),
+                world.desired.failurePolicy().replaceAfter().toSeconds(),
+                world.desired.peerScheme() == Scheme.HTTPS ? "Operator" : "None"),
             fields ->
                 Demo.settings(
-                    "replicas: %d, engine: %s, storage: {size: %d}, config: {quotaBackendBytes: %d}, failurePolicy: {replaceAfter: %ds}"
+                    "replicas: %d, engine: %s, storage: {size: %d}, config: {quotaBackendBytes: %d}, failurePolicy: {replaceAfter: %ds}, tls: {peer: {source: %s}}"
                         .formatted(fields.toArray())));
     // The world's templates are mere names.
-    String template = settings.desired().templates().https();
+    DesiredState.Templates named = world.desired.templates();
+    DesiredState.Templates real = settings.desired().templates();
     ObservedState seen =
         BuggyPlanners.withPods(
             reported.apply(observed),
-            pod -> BuggyPlanners.with(pod, template, pod.problem(), pod.exitCode()));
+            pod -> {
+              String template =
+                  pod.template().equals(named.http())
+                      ? real.http()
+                      : pod.template().equals(named.https()) ? real.https() : pod.template();
+              return BuggyPlanners.with(pod, template, pod.problem(), pod.exitCode());
+            });
     cluster.getMetadata().setGeneration((long) world.desired.replicas());
     cluster.setStatus(StatusBuilder.of(cluster, settings, seen, Map.of(), StepResult.of(decision)));
   }

@@ -55,16 +55,14 @@ final class StoreStatesTest {
             "hash",
             new RestoreRecord.Failure("j", Reason.DAMAGED, "x.db", 2, TIME),
             data);
-    var degradation = new ClusterRecord.Degradation("demo-2", "it is slow", 4);
     assertStored(
         "cluster",
         new ClusterRecord(
             true,
             "c1",
             4,
-            new ClusterRecord.Operation(
-                5, ChangeType.REPLACE_MEMBER, "demo-2", TIME, "it is down", degradation),
-            new ClusterRecord.Replacement("demo-2", TIME, "it is down", degradation),
+            new ClusterRecord.Operation(5, ChangeType.REPLACE_MEMBER, "demo-2", TIME, "it is down"),
+            new ClusterRecord.Replacement("demo-2", TIME, "it is down", true),
             null,
             5,
             new DataOrigin(
@@ -77,6 +75,7 @@ final class StoreStatesTest {
                 3,
                 true,
                 Demo.settings("").desired().podSettings(),
+                List.of("demo-3"),
                 Map.of("demo-1", TlsSpec.ClientAuth.REQUIRED),
                 8)));
   }

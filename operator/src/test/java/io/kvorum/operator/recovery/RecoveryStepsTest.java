@@ -29,6 +29,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// What the steps of restores, recoveries and suspensions write to Kubernetes.
 @EnableKubernetesMockClient(https = false)
@@ -227,13 +228,16 @@ final class RecoveryStepsTest {
     }
   }
 
-  @Test
-  void retiredVolume_losesBothLabelsOfTheCluster() throws InterruptedException {
-    String path = CORE + "persistentvolumeclaims/demo-1";
+  /// Another claim may hold another store.
+  @ParameterizedTest
+  @ValueSource(strings = {"demo-1", "demo-2"})
+  void retiredVolume_losesBothLabelsOfTheCluster_andOnlyTheSurvivorGetsItsId(String claim)
+      throws InterruptedException {
+    String path = CORE + "persistentvolumeclaims/" + claim;
     has(
         path,
-        "metadata: {name: demo-1, uid: v, labels: {kvorum.io/cluster-uid: %s}}"
-            .formatted(Demo.UID));
+        "metadata: {name: %s, uid: v, labels: {kvorum.io/cluster-uid: %s}}"
+            .formatted(claim, Demo.UID));
     server.expect().patch().withPath(path).andReturn(200, "{}").once();
     var recovery =
         new RecoveryRecord(
@@ -248,11 +252,12 @@ final class RecoveryStepsTest {
             0,
             null,
             false);
-    perform("", new Step.RetireVolume("demo-1", recovery, ""));
+    perform("", new Step.RetireVolume(claim, recovery, ""));
     assertThat(lastBody().replace('"', '\''))
         .isEqualTo(
             "{'metadata':{'uid':'v','labels':{'kvorum.io/cluster':null,'kvorum.io/cluster-uid':null,"
-                + "'kvorum.io/former-cluster-id':'a1','kvorum.io/retired-from':'demo',"
+                + (claim.equals("demo-2") ? "'kvorum.io/former-cluster-id':'a1'," : "")
+                + "'kvorum.io/retired-from':'demo',"
                 + "'kvorum.io/successor':'demo-4','kvorum.io/successor-cluster-id':'b2','kvorum.io/survivor':'demo-2'}}}");
   }
 

@@ -128,9 +128,8 @@ final class MemberProblems {
     return member.pod() instanceof PodState.Present pod && pod.terminating();
   }
 
-  /// A slow start is not a problem yet. The Pod of a canary is not meant to respond.
+  /// A slow start is not a problem yet. The Pod of a successor on trial is not meant to respond.
   private boolean cannotStart(ObservedMember member) {
-
     boolean passedTrial =
         member.isSuspended()
             && member.pod() instanceof PodState.Present pod
