@@ -20,10 +20,11 @@ public record AuthSpec(
         @JsonPropertyDescription("Whether clients must authenticate. An edit restarts no member.")
         Boolean enabled,
     @JsonPropertyDescription(
-            "Where root's password comes from. Changing the Secret changes the password. Default: it is generated. Either way it is in the Secret NAME-root.")
+            "Where root's password comes from. Changing the Secret changes the password. Default: it is generated, unless the store has a root that the operator does not manage. The Secret NAME-root has a managed password.")
         @Nullable SecretKeyRef rootPasswordSecretRef,
     @Size(max = 1000)
-        @JsonPropertyDescription("Other namespaces that may have StoreUsers of this cluster.")
+        @JsonPropertyDescription(
+            "Other namespaces that may have StoreUsers of this cluster. They need the engine Kvorum and peer TLS.")
         @Nullable List<Tenant> tenants) {
 
   /// What one namespace gets.
@@ -40,6 +41,6 @@ public record AuthSpec(
               "Its users can reach only keys with this prefix. It must not overlap that of another tenant.")
           String prefix,
       @JsonPropertyDescription(
-              "Its users' writes are rejected when the keys under the prefix take this much. It needs the engine Kvorum. Default: no limit.")
+              "Its users' writes are rejected when the keys under the prefix take this much. Default: no limit.")
           @Nullable Quantity quotaBytes) {}
 }

@@ -24,7 +24,6 @@ public enum Reason implements ApiName {
   QUOTA_NEARLY_FULL,
   DISK_NEARLY_FULL,
   AWAITING_APPLICATIONS,
-  CONFIGURING_AUTH,
   RECOVERED,
   SHARED_NODE,
   QUORUM_IN_ONE_ZONE,
@@ -123,8 +122,6 @@ public enum Reason implements ApiName {
   INVALID_SECRET,
   INVALID_TENANT,
   INVALID_USER,
-  NOT_ALLOWED,
-  USER_EXISTS,
 
   // Backups and schedules.
   BACKED_UP,

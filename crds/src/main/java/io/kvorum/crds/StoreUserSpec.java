@@ -23,7 +23,9 @@ import org.jspecify.annotations.Nullable;
     value = "!self.root || !has(self.permissions)",
     message = "root has all permissions; remove either field")
 public record StoreUserSpec(
-    @Required @JsonPropertyDescription("The StoreCluster. It cannot be changed.")
+    @Required
+        @JsonPropertyDescription(
+            "The StoreCluster. It needs the engine Kvorum and peer TLS. It cannot be changed.")
         ClusterRef clusterRef,
     @Size(max = 55)
         @Pattern("^[A-Za-z0-9][-A-Za-z0-9_.@]*$")
@@ -48,7 +50,7 @@ public record StoreUserSpec(
         @Nullable MetadataSpec secretMetadata,
     @Default("Reject")
         @JsonPropertyDescription(
-            "What to do if the store has a user of this name that the operator did not make. Adopt replaces its password and roles.")
+            "What to do if the store has a user of this name that the operator does not manage, such as an imported one. Adopt replaces its password and roles, and deletes its other rotations.")
         ExistingUser existingUser) {
 
   /// What a user may do with keys.
@@ -123,7 +125,7 @@ public record StoreUserSpec(
               value = "self >= oldSelf",
               message = "cannot be lowered; that would make old certificates valid again")
           @JsonPropertyDescription(
-              "Raise it to get new credentials. They have a user of their own, named USERNAME~ROTATION, so that the old ones can go on working. To revoke the old ones at once, also set overlap to 0s. With upstream etcd or another CA, a certificate is valid for any later StoreUser with the same username and rotation, so never use a rotation again.")
+              "Raise it to get new credentials. They have a user of their own, named USERNAME~ROTATION, so that the old ones can go on working. To revoke the old ones at once, also set overlap to 0s. With another CA, a certificate is valid for any later StoreUser with the same username and rotation, so never use a rotation again.")
           Integer rotation,
       @Default("24h")
           @Pattern(Api.DURATION)

@@ -27,9 +27,7 @@ public record StoreUserStatus(
     @JsonPropertyDescription(
             "Bytes that those keys count against the quota. History is not counted.")
         @Nullable Long bytes,
-    @JsonPropertyDescription("The tenant's quota, if it has one.") @Nullable Long quotaBytes,
-    @JsonPropertyDescription("Roles that keep imported certificates valid.")
-        @Nullable List<String> importedCertificateRoles) {
+    @JsonPropertyDescription("The tenant's quota, if it has one.") @Nullable Long quotaBytes) {
   public static final StoreUserStatus EMPTY =
-      new StoreUserStatus(null, null, null, null, null, null, null, null, null, null);
+      new StoreUserStatus(null, null, null, null, null, null, null, null, null);
 }

@@ -124,14 +124,7 @@ final class ManagedCluster implements AutoCloseable {
             new MemberCalls(certificates, stores, shared.clock()),
             applied,
             shared.clock());
-    this.executor =
-        new StepExecutor(
-            client,
-            stores,
-            shared.informers(),
-            applied,
-            certificates,
-            () -> shared.informers().users(id));
+    this.executor = new StepExecutor(client, stores, shared.informers(), applied, certificates);
     this.users = shared.users().attach(cluster, shared.stores().get(), certificates);
     stores.logInWith(() -> users.logins(settings));
     stores.onLeaderLoss(() -> shared.informers().wake(id));
@@ -239,6 +232,7 @@ final class ManagedCluster implements AutoCloseable {
             settings,
             pods.stream().anyMatch(MemberArguments::awaitsAuth),
             view.observed().clusterRecord().origin()),
+        view.observed().clusterRecord().origin().hasRestoredUsers(settings.importFrom() != null),
         view.observed().certificates().authorities());
   }
 

@@ -9,7 +9,6 @@ import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreOperation;
-import io.kvorum.crds.StoreUser;
 import io.kvorum.node.proto.standby.StandbyGrpc;
 import io.kvorum.operator.certificates.CertificateObserver;
 import io.kvorum.operator.kubernetes.ApiRejection;
@@ -41,12 +40,10 @@ import java.net.HttpURLConnection;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -55,7 +52,6 @@ import org.jspecify.annotations.Nullable;
 public final class StepExecutor {
 
   private final KubernetesClient client;
-  private final Supplier<List<StoreUser>> users;
   private final AdminClient stores;
   private final RecentWrites recent;
   private final AppliedObjects applied;
@@ -72,9 +68,7 @@ public final class StepExecutor {
       AdminClient stores,
       RecentWrites recent,
       AppliedObjects applied,
-      CertificateObserver certificates,
-      Supplier<List<StoreUser>> users) {
-    this.users = users;
+      CertificateObserver certificates) {
     this.certificates = certificates;
     this.client = client;
     this.stores = stores;
@@ -164,7 +158,7 @@ public final class StepExecutor {
       case Step.RetainVolume(var name, var uid, var _) ->
           annotate(namespace, name, uid, "{\"%s\":\"true\"}".formatted(Labels.REDUNDANT));
       case Step.LabelPod label -> label(namespace, label);
-      case Step.CreateJob create -> recovery.create(create, users.get());
+      case Step.CreateJob create -> recovery.create(create);
       case Step.DeleteJob delete -> recovery.delete(delete);
       case Step.CreateFencedVolume(var volume) -> recovery.createFenced(volume);
       case Step.CreateFencedPod(var pod) -> recovery.createFenced(pod);

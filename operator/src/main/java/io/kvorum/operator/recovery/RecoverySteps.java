@@ -7,7 +7,6 @@ import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreMember;
-import io.kvorum.crds.StoreUser;
 import io.kvorum.operator.jobs.CtlJob;
 import io.kvorum.operator.jobs.Jobs;
 import io.kvorum.operator.kubernetes.KubernetesClients;
@@ -44,8 +43,8 @@ public final class RecoverySteps {
     this.namespace = settings.naming().namespace();
   }
 
-  public StepOutcome create(Step.CreateJob step, List<StoreUser> users) {
-    return switch (new VolumeJobs(client, settings).fill(step, users)) {
+  public StepOutcome create(Step.CreateJob step) {
+    return switch (new VolumeJobs(client, settings).fill(step)) {
       case VolumeJobs.Draft.Impossible(String why) -> new StepOutcome.Rejected(why);
       case VolumeJobs.Draft.Ready(CtlJob job) -> {
         if (!withoutDefaultClaim.contains(step.member())) {

@@ -16,7 +16,6 @@ import io.kvorum.crds.StoreBackupStatus;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreOperationSpec;
-import io.kvorum.crds.StoreUser;
 import io.kvorum.operator.jobs.CtlJob;
 import io.kvorum.operator.kubernetes.Pages;
 import io.kvorum.operator.kubernetes.SavedStatus;
@@ -30,7 +29,6 @@ import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.MemberArguments;
 import io.kvorum.operator.objects.PodTemplate;
-import io.kvorum.operator.users.AuthRules;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -67,7 +65,7 @@ public final class VolumeJobs {
   }
 
   /// The Job that fills a new member's volume. It may be repeated, also after it has succeeded.
-  public Draft fill(Step.CreateJob step, List<StoreUser> users) {
+  public Draft fill(Step.CreateJob step) {
     Draft draft = step.request().isEmpty() ? bootstrap() : operation(step);
     if (!(draft instanceof Draft.Ready(CtlJob job))) {
       return draft;
@@ -100,11 +98,6 @@ public final class VolumeJobs {
                   "--data-dir=" + PodTemplate.DATA_DIR));
       member.forEach((flag, value) -> words.add("--" + flag + "=" + value));
       job.thenInEtcdImage(words);
-    }
-    // Only members with both always reject clients until the operator has updated the accounts.
-    if (!(settings.wantsAuth() && settings.hasAdminPort())) {
-      job.flag("drop-managed-users", true);
-      job.flag("declared-users", AuthRules.recreatable(settings.spec().auth(), users));
     }
     if (settings.wantsAuth() && !settings.hasAdminPort()) {
       job.resetAccounts();

@@ -3,13 +3,8 @@ package io.kvorum.operator.users;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.kvorum.node.client.ErrorType;
-import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.etcd.AuthGrpc;
-import io.kvorum.node.proto.etcd.AuthRoleDeleteRequest;
-import io.kvorum.node.proto.etcd.AuthRoleGetRequest;
-import io.kvorum.node.proto.etcd.AuthRoleGrantPermissionRequest;
 import io.kvorum.node.proto.etcd.AuthRoleListRequest;
-import io.kvorum.node.proto.etcd.AuthRoleRevokePermissionRequest;
 import io.kvorum.node.proto.etcd.AuthStatusRequest;
 import io.kvorum.node.proto.etcd.AuthUserAddRequest;
 import io.kvorum.node.proto.etcd.AuthUserChangePasswordRequest;
@@ -26,24 +21,18 @@ import io.kvorum.operator.store.MemberEndpoint;
 import io.kvorum.operator.store.StoreException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Reads and changes the accounts of one store, and checks its passwords. Any thread may call it.
 final class AccountCalls {
-  /// Upstream etcd does not tell when a password was set. So each is tried this often, and less
-  /// often if there are many.
-  private static final long MIN_CHECK_SECONDS = 15;
-
-  private static final long CHECK_SECONDS_PER_USER = 2;
+  /// Upstream etcd does not tell when a password was set. So each is tried this often.
+  private static final long CHECK_SECONDS = 15;
 
   /// The users' loops share one read for this time, unless the operator changes the store.
   private static final Duration CACHE_TTL = Duration.ofSeconds(2);
@@ -62,9 +51,6 @@ final class AccountCalls {
 
   /// By user: the password that the store was seen to have. Trying one costs a member much.
   private final Map<String, Password> passwords = new ConcurrentHashMap<>();
-
-  /// By role of upstream etcd, as last read.
-  private final Map<String, List<Permission>> permissions = new ConcurrentHashMap<>();
 
   private record Read(StoredAccounts accounts, long writes, Instant at) {}
 
@@ -95,22 +81,21 @@ final class AccountCalls {
     return read.accounts();
   }
 
-  /// Upstream etcd needs a call for each user and role. So only those of the caller's `own` names
-  /// are read in full, and the time does not grow with the number of users.
-  StoredAccounts readEtcd(MemberEndpoint member, Predicate<String> own, Instant now) {
+  /// Upstream etcd has no owners, and needs a call for each user. Only the built-in users are
+  /// managed there, so only those are read in full.
+  StoredAccounts readEtcd(MemberEndpoint member, Instant now) {
     var accounts = AccountsResponse.newBuilder().setEnabled(isEnabled(member)).setDecided(true);
-    List<String> users =
+    for (String name :
         stores
             .call(member, AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance())
-            .getUsersList();
-    long period = Math.max(MIN_CHECK_SECONDS, CHECK_SECONDS_PER_USER * users.size());
-    for (String name : users) {
+            .getUsersList()) {
       ListedUser.Builder user =
           accounts
               .addUsersBuilder()
               .setName(name)
-              .setPasswordRevision(accounts.getEnabled() ? now.getEpochSecond() / period : 0);
-      if (own.test(name.split("~", 2)[0])) {
+              .setPasswordRevision(
+                  accounts.getEnabled() ? now.getEpochSecond() / CHECK_SECONDS : 0);
+      if (UserRules.isReserved(name)) {
         user.addAllRoles(
             stores
                 .call(
@@ -120,33 +105,10 @@ final class AccountCalls {
                 .getRolesList());
       }
     }
-    Set<String> roles =
-        Set.copyOf(
-            stores
-                .call(
-                    member, AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance())
-                .getRolesList());
-    for (String name : roles) {
-      // An imported user has no loop that reads its role and its mark.
-      boolean isImported =
-          name.startsWith(Grant.IMPORTED_ROLE) || roles.contains(Grant.IMPORTED_ROLE + name);
-      if ((isImported && !permissions.containsKey(name))
-          || (name.startsWith(Grant.USER_ROLE)
-              && own.test(name.substring(Grant.USER_ROLE.length())))) {
-        permissions.put(
-            name,
-            stores
-                .call(
-                    member,
-                    AuthGrpc.getRoleGetMethod(),
-                    AuthRoleGetRequest.newBuilder().setRole(name).build())
-                .getPermList());
-      }
-      accounts
-          .addRolesBuilder()
-          .setName(name)
-          .addAllPermissions(permissions.getOrDefault(name, List.of()));
-    }
+    stores
+        .call(member, AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance())
+        .getRolesList()
+        .forEach(name -> accounts.addRolesBuilder().setName(name));
     return StoredAccounts.of(accounts.build());
   }
 
@@ -164,16 +126,15 @@ final class AccountCalls {
     }
   }
 
-  /// Whether the store has this password. It confirms none while authentication is disabled. An
-  /// empty one asks whether this operator has added the user without a password.
+  /// Whether the store has this password. It confirms none while authentication is disabled.
   boolean accepts(MemberEndpoint member, ListedUser user, String password) {
     var wanted = new Password(password, user.getPasswordRevision());
     Password known = passwords.get(user.getName());
     boolean accepts =
         wanted.equals(known)
             || new Password(password, JUST_SET).equals(known)
-            || (!password.isEmpty() && rejection(member, user.getName(), password).isEmpty());
-    if (accepts && !password.isEmpty()) {
+            || rejection(member, user.getName(), password).isEmpty();
+    if (accepts) {
       passwords.put(user.getName(), wanted);
     }
     return accepts;
@@ -198,7 +159,9 @@ final class AccountCalls {
   void perform(MemberEndpoint member, AccountStep.Update step) {
     long beganNanos = nanos.getAsLong();
     for (AccountRules.Change change : step.changes()) {
-      forget(change.request());
+      if (change.request() instanceof AuthUserDeleteRequest delete) {
+        passwords.remove(delete.getName());
+      }
       try {
         call(member, change);
       } catch (StoreException e) {
@@ -218,16 +181,6 @@ final class AccountCalls {
       } else if (nanos.getAsLong() - beganNanos > MAX_STEP_TIME.toNanos()) {
         return;
       }
-    }
-  }
-
-  private void forget(Message request) {
-    switch (request) {
-      case AuthUserDeleteRequest delete -> passwords.remove(delete.getName());
-      case AuthRoleDeleteRequest delete -> permissions.remove(delete.getRole());
-      case AuthRoleGrantPermissionRequest grant -> permissions.remove(grant.getName());
-      case AuthRoleRevokePermissionRequest revoke -> permissions.remove(revoke.getRole());
-      case Message _ -> {}
     }
   }
 

@@ -15,6 +15,7 @@ import io.kvorum.node.proto.etcd.AuthUserGrantRoleRequest;
 import io.kvorum.node.proto.etcd.AuthUserRevokeRoleRequest;
 import io.kvorum.node.proto.tenancy.ListedRole;
 import io.kvorum.node.proto.tenancy.ListedUser;
+import io.kvorum.node.proto.tenancy.SetOwnerRequest;
 import io.kvorum.node.proto.tenancy.SetTenantRequest;
 import io.kvorum.node.proto.tenancy.TenantLimits;
 import java.util.ArrayList;
@@ -46,30 +47,39 @@ public final class AccountRules {
         : Optional.of(new AccountStep.Update(changes, reason));
   }
 
+  /// The next step that makes an account that of the grant's owner. Old credentials never get new
+  /// permissions, nor new credentials old ones. The owner changes only when both have ended.
+  ///
+  /// @param wanted the rotations that stay
+  static Optional<AccountStep> takeOver(
+      StoredAccounts store, Grant grant, List<ObservedCredentials.Usable> wanted) {
+    if (store.owner(grant.name()).equals(grant.owner())) {
+      return Optional.empty();
+    }
+    var deletions = new ArrayList<Change>();
+    List<Change> changes = narrow(store, grant);
+    for (ListedUser user : store.family(grant.name())) {
+      wanted.stream()
+          .filter(each -> each.username().equals(user.getName()) && !isOfOtherKind(user, each))
+          .findFirst()
+          .ifPresentOrElse(
+              each -> changes.addAll(password(each)),
+              () -> deletions.add(deleteUser(user.getName())));
+    }
+    changes.add(setOwner(Grant.USER_ROLE + grant.name(), grant.owner()));
+    return update(deletions.isEmpty() ? changes : deletions, grant.name() + " gets its owner");
+  }
+
   /// The next step that gives a user its permissions and credentials. An old password never gets
   /// new permissions, and a Secret never gets credentials that do not work.
   static Optional<AccountStep> provide(
-      ObservedAccounts seen, Grant grant, ObservedCredentials.Usable wanted) {
-    StoredAccounts store = seen.store();
+      StoredAccounts store, Grant grant, ObservedCredentials.Usable wanted) {
     String name = wanted.username();
     ListedUser listed = store.users().get(name);
-    var changes = new ArrayList<Change>();
-    if (listed != null && !UserRules.isReserved(name)) {
-      // Upstream etcd does not tell whether a user that is being adopted can have a password.
-      boolean mayBeOfOtherKind =
-          seen.settings().runsEtcd()
-              ? !store.roles().containsKey(Grant.USER_ROLE + grant.name())
-              : listed.getNoPassword() != (wanted.password() == null);
-      if (mayBeOfOtherKind) {
-        return update(List.of(deleteUser(name)), name + " gets another kind of credentials");
-      }
+    if (listed != null && isOfOtherKind(listed, wanted)) {
+      return update(List.of(deleteUser(name)), name + " gets another kind of credentials");
     }
-    // Setting a password ends the user's tokens and watches, so one that works is left alone.
-    if (listed != null && wanted.password() != null && !wanted.accepted()) {
-      changes.add(setPassword(name, wanted.password()));
-    }
-    // An adopted user becomes the operator's only once its foreign password has ended.
-    changes.addAll(takeOver(store, Grant.USER_ROLE + grant.name()));
+    var changes = new ArrayList<>(listed == null ? List.<Change>of() : password(wanted));
     changes.addAll(permissions(store, grant));
     if (listed == null) {
       changes.addAll(addUser(grant, name, wanted.password()));
@@ -79,16 +89,25 @@ public final class AccountRules {
             wanted.saved() ? Optional.empty() : Optional.of(new AccountStep.WriteSecret(name)));
   }
 
-  /// An imported role becomes the operator's once something declares it.
-  static List<Change> takeOver(StoredAccounts store, String role) {
-    return store.isImported(role) ? List.of(deleteRole(Grant.IMPORTED_ROLE + role)) : List.of();
+  /// Whether a user must be added again to get or lose its password. Built-in users must stay.
+  private static boolean isOfOtherKind(ListedUser user, ObservedCredentials.Usable wanted) {
+    return !UserRules.isReserved(user.getName())
+        && user.getNoPassword() != (wanted.password() == null);
   }
 
-  /// Deletes users with their rotations. A role goes last, because it is the mark.
+  /// Setting a password ends the user's tokens and watches, so one that works is left alone.
+  private static List<Change> password(ObservedCredentials.Usable wanted) {
+    return wanted.password() == null || wanted.accepted()
+        ? List.of()
+        : List.of(setPassword(wanted.username(), wanted.password()));
+  }
+
+  /// Deletes users with their rotations and certificates. The role with the owner goes last.
   static List<Change> revoke(StoredAccounts store, Stream<String> names) {
     var changes = new ArrayList<Change>();
     for (String name : names.toList()) {
       store.family(name).forEach(user -> changes.add(deleteUser(user.getName())));
+      store.certificateRoles(name).forEach(role -> changes.add(deleteRole(role)));
       if (store.roles().containsKey(Grant.USER_ROLE + name)) {
         changes.add(deleteRole(Grant.USER_ROLE + name));
       }
@@ -96,9 +115,8 @@ public final class AccountRules {
     return changes;
   }
 
-  /// On upstream etcd a tenant is only a role.
-  static List<Change> limits(ObservedAccounts seen, String role, TenantLimits wanted) {
-    return seen.settings().runsEtcd() || wanted.equals(seen.store().role(role).getTenant())
+  static List<Change> limits(StoredAccounts store, String role, TenantLimits wanted) {
+    return wanted.equals(store.role(role).getTenant())
         ? List.of()
         : List.of(
             new Change(SetTenantRequest.newBuilder().setRole(role).setTenant(wanted).build()));
@@ -124,7 +142,7 @@ public final class AccountRules {
         .forEach(each -> changes.add(grant(name, each)));
     for (Permission stale : has.stream().filter(each -> !wanted.contains(each)).toList()) {
       Optional<Permission> successor = successor(stale, wanted);
-      // A grant replaces the permission on its range, but upstream etcd sometimes keeps both.
+      // A grant replaces the permission on its range, but data from upstream etcd can have both.
       if (successor.map(has::contains).orElse(true)) {
         changes.add(revokePermission(name, stale));
         successor.ifPresent(each -> changes.add(grant(name, each)));
@@ -187,13 +205,7 @@ public final class AccountRules {
     var changes = new ArrayList<Change>();
     user.getRolesList().stream()
         .filter(role -> !grant.roles().contains(role))
-        .forEach(role ->
-            changes.add(
-                new Change(
-                    AuthUserRevokeRoleRequest.newBuilder()
-                        .setName(user.getName())
-                        .setRole(role)
-                        .build())));
+        .forEach(role -> changes.add(revokeRole(user, role)));
     grant.roles().stream()
         .sorted()
         .filter(role -> !user.getRolesList().contains(role))
@@ -204,6 +216,11 @@ public final class AccountRules {
   static Change grantRole(ListedUser user, String role) {
     return new Change(
         AuthUserGrantRoleRequest.newBuilder().setUser(user.getName()).setRole(role).build());
+  }
+
+  static Change revokeRole(ListedUser user, String role) {
+    return new Change(
+        AuthUserRevokeRoleRequest.newBuilder().setName(user.getName()).setRole(role).build());
   }
 
   /// @param password null for a user with a certificate
@@ -235,6 +252,11 @@ public final class AccountRules {
   private static Change setPassword(String name, String password) {
     return new Change(
         AuthUserChangePasswordRequest.newBuilder().setName(name).setPassword(password).build());
+  }
+
+  /// It also adds a missing role.
+  static Change setOwner(String role, String owner) {
+    return new Change(SetOwnerRequest.newBuilder().setRole(role).setOwner(owner).build());
   }
 
   static Change deleteUser(String name) {

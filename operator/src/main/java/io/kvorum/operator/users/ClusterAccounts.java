@@ -39,7 +39,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -49,7 +48,7 @@ import org.slf4j.LoggerFactory;
 /// publishes what the users' loops need to know.
 ///
 /// Those loops observe and change the store under a shared lock, and the cluster's under an
-/// exclusive one. Otherwise a user could be added just after the role that marks it was deleted,
+/// exclusive one. Otherwise a user could be added just after the role with its owner was deleted,
 /// and would never be revoked. The cluster's thread never waits long for that lock.
 public final class ClusterAccounts {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterAccounts.class);
@@ -101,6 +100,7 @@ public final class ClusterAccounts {
       @Nullable MemberEndpoint leader,
       boolean isStandby,
       boolean awaitsAuth,
+      boolean isRestored,
       String authorities) {
     /// Why no account may be changed now.
     Optional<Finding> obstacle() {
@@ -134,11 +134,9 @@ public final class ClusterAccounts {
       return Objects.requireNonNull(cluster.leader());
     }
 
-    ObservedAccounts observe(Predicate<String> own, Instant now) {
+    ObservedAccounts observe(Instant now) {
       StoredAccounts store =
-          cluster.settings().runsEtcd()
-              ? calls.readEtcd(leader(), own, now)
-              : calls.read(leader(), now);
+          cluster.settings().runsEtcd() ? calls.readEtcd(leader(), now) : calls.read(leader(), now);
       ObservedAccounts seen = last.get();
       if (seen == null || !seen.store().equals(store)) {
         seen = ObservedAccounts.of(cluster.settings(), store, cluster.awaitsAuth());
@@ -275,8 +273,7 @@ public final class ClusterAccounts {
     }
     maybeRememberLogin(settings);
     try {
-      boolean hasWork =
-          takeSteps(current, UserRules.declared(cached.stream().filter(UserRules::hadUser)));
+      boolean hasWork = takeSteps(current, UserRules.adopting(cached.stream()));
       lastReached = clock.instant();
       lastFinished = hasWork ? Instant.EPOCH : lastFinished;
       return hasWork;
@@ -284,8 +281,7 @@ public final class ClusterAccounts {
       LOG.warn("{}: cannot update the accounts: {}", name(settings), e.getMessage());
       if (isStalled()) {
         applied = settings.spec().auth();
-        finding =
-            new Finding(Reason.CONFIGURING_AUTH, "cannot update the accounts: " + e.getMessage());
+        finding = new Finding(Reason.PROGRESSING, "cannot update the accounts: " + e.getMessage());
       }
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
@@ -309,13 +305,13 @@ public final class ClusterAccounts {
   }
 
   /// The first change of the store takes the lock, and is then decided again.
-  private boolean takeSteps(Session current, Set<String> provided) throws InterruptedException {
+  private boolean takeSteps(Session current, Set<String> adopting) throws InterruptedException {
     ClusterSettings settings = current.cluster().settings();
     var secrets = new HashMap<String, UserCredentials>();
     Instant began = clock.instant();
     while (true) {
       boolean hasTime = isWithin(TIME_SLICE, began);
-      switch (decide(current, provided, secrets)) {
+      switch (decide(current, adopting, secrets)) {
         case AccountStep.Report report -> {
           applied = settings.spec().auth();
           finding = report.finding();
@@ -341,9 +337,9 @@ public final class ClusterAccounts {
   }
 
   private AccountStep decide(
-      Session current, Set<String> provided, Map<String, UserCredentials> secrets) {
+      Session current, Set<String> adopting, Map<String, UserCredentials> secrets) {
     ClusterSettings settings = current.cluster().settings();
-    ObservedAccounts seen = current.observe(UserRules::isReserved, clock.instant());
+    ObservedAccounts seen = current.observe(clock.instant());
     var builtIn = new EnumMap<BuiltInUser, ObservedCredentials>(BuiltInUser.class);
     for (BuiltInUser user :
         AuthRules.builtIn(
@@ -360,13 +356,16 @@ public final class ClusterAccounts {
     closedSince = seen.closed() ? since : null;
     mayBeClosed = false;
     undeclared =
-        seen.closed() ? null : AuthRules.undeclared(seen.store(), builtIn.keySet()).orElse(null);
+        seen.closed()
+            ? null
+            : AuthRules.undeclared(seen.store(), builtIn.keySet(), current.cluster().isRestored())
+                .orElse(null);
     return AuthRules.next(
         seen,
         builtIn,
         new AuthRules.Users(
             declared,
-            provided,
+            adopting,
             confirmAbsent(
                 settings.naming(), AuthRules.orphans(seen.store(), builtIn.keySet(), declared)),
             current.verified(),

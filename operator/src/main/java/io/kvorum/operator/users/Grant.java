@@ -9,19 +9,27 @@ import org.jspecify.annotations.Nullable;
 /// What a user is to have in the store.
 ///
 /// @param name without the number of a rotation
+/// @param owner the UID of its StoreUser, or [#CLUSTER]
 /// @param tenant the name of a tenant's role; null for the cluster's own
 public record Grant(
-    String name, boolean root, List<Permission> permissions, @Nullable String tenant) {
-  /// The operator's roles begin with these. A user's role also marks the user as the operator's,
-  /// and unlike a status it is in every backup.
+    String name,
+    String owner,
+    boolean root,
+    List<Permission> permissions,
+    @Nullable String tenant) {
+  /// The operator's roles begin with these. A user's role has the owner of all its rotations.
   static final String USER_ROLE = "kvorum:user:";
 
   static final String TENANT_ROLE = "kvorum:tenant:";
 
-  /// Before the name of such a role, it makes a role that says: the source's operator made it.
-  static final String IMPORTED_ROLE = "kvorum:imported:";
+  /// The owner of the built-in users and of the tenants.
+  static final String CLUSTER = "StoreCluster";
 
-  /// It has the prefix, because upstream etcd has no other place for that.
+  static Grant builtIn(String name) {
+    return new Grant(name, CLUSTER, true, List.of(), null);
+  }
+
+  /// It has the prefix, because a backup has no other place for that.
   static String tenantRole(String namespace, TenantLimits tenant) {
     return TENANT_ROLE + namespace + ":" + tenant.getPrefix().toStringUtf8();
   }

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /// What both loops observe of a cluster's accounts.
 ///
-/// @param closed whether the data is new or restored, and no client can log in yet. Members without
-///   `--await-auth` still serve clients while authentication is disabled.
+/// @param closed whether the data is new or restored, and its accounts are yet to be verified.
+///   Members with the admin port let no client log in until then.
 public record ObservedAccounts(
     ClusterSettings settings, StoredAccounts store, boolean closed, TenantRules.Tenants tenants) {
   /// Adds what follows from the spec and the store.
@@ -15,8 +15,7 @@ public record ObservedAccounts(
   /// @param awaitsAuth see [AuthRules#awaitsAuth]
   public static ObservedAccounts of(
       ClusterSettings settings, StoredAccounts store, boolean awaitsAuth) {
-    boolean closed =
-        !store.decided() && (awaitsAuth || (settings.hasAdminPort() && store.enabled()));
+    boolean closed = !store.decided() && (awaitsAuth || store.enabled());
     return new ObservedAccounts(
         settings, store, closed, TenantRules.inForce(settings, store, closed));
   }

@@ -15,7 +15,7 @@ public record ObservedCredentials(
   /// The credentials that the user should have.
   ///
   /// @param password null for a user with a certificate
-  /// @param accepted whether the store is known to have this password, or none for a certificate
+  /// @param accepted whether the store is known to have this password
   /// @param saved whether the user's Secret is up to date
   /// @param rotatedAt when they replaced those of an earlier rotation
   public record Usable(

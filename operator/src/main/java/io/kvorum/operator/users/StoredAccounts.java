@@ -6,7 +6,9 @@ import io.kvorum.node.proto.tenancy.ListedRole;
 import io.kvorum.node.proto.tenancy.ListedUser;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// The users and roles of a store.
@@ -43,7 +45,7 @@ public record StoredAccounts(
   }
 
   /// What follows the prefix in the names of roles.
-  List<String> marked(String prefix) {
+  List<String> suffixes(String prefix) {
     return roles.tailMap(prefix).keySet().stream()
         .takeWhile(role -> role.startsWith(prefix))
         .map(role -> role.substring(prefix.length()))
@@ -53,11 +55,7 @@ public record StoredAccounts(
   /// The roles that keep certificates for this name valid.
   List<String> certificateRoles(String name) {
     String prefix = CertificateRole.PREFIX + name + ":";
-    return marked(prefix).stream().map(uid -> prefix + uid).toList();
-  }
-
-  boolean hasImportedUser(String name) {
-    return isImported(Grant.USER_ROLE + name) && !family(name).isEmpty();
+    return suffixes(prefix).stream().map(uid -> prefix + uid).toList();
   }
 
   /// An empty role if there is none.
@@ -65,25 +63,25 @@ public record StoredAccounts(
     return roles.getOrDefault(name, ListedRole.getDefaultInstance());
   }
 
-  /// Whether the operator has made or taken over the user of this name.
+  /// The owner of a user and its rotations; empty if nobody manages them.
+  String owner(String name) {
+    return role(Grant.USER_ROLE + name).getOwner();
+  }
+
   boolean isManaged(String name) {
-    return roles.containsKey(Grant.USER_ROLE + name) && !isImported(Grant.USER_ROLE + name);
+    return !owner(name).isEmpty();
   }
 
-  /// Whether `spec.auth.tenants` rules this user. An imported one follows its tenant's role. A
-  /// restore's Job drops that role only if it was not imported.
-  boolean isOfManagedTenant(String name) {
-    int slash = name.indexOf('/');
-    if (slash < 0 || isManaged(name)) {
-      return slash >= 0;
-    }
-    String tenant = Grant.TENANT_ROLE + name.substring(0, slash);
-    return !isImported(tenant)
-        && marked(tenant + ":").stream().noneMatch(prefix -> isImported(tenant + ":" + prefix));
+  /// The managed names, without the numbers of rotations.
+  Stream<String> managed() {
+    return suffixes(Grant.USER_ROLE).stream().filter(this::isManaged);
   }
 
-  /// Whether this role of an operator came by an import, and nothing here has taken it over.
-  boolean isImported(String role) {
-    return roles.containsKey(Grant.IMPORTED_ROLE + role);
+  Stream<ListedUser> unmanaged() {
+    return users.values().stream().filter(user -> !isManaged(withoutRotation(user.getName())));
+  }
+
+  Set<String> rolesOfUnmanaged() {
+    return unmanaged().flatMap(user -> user.getRolesList().stream()).collect(Collectors.toSet());
   }
 }

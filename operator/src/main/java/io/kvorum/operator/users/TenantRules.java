@@ -8,13 +8,14 @@ import io.kvorum.node.proto.tenancy.ListedRole;
 import io.kvorum.node.proto.tenancy.TenantLimits;
 import io.kvorum.operator.objects.ClusterSettings;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -25,26 +26,17 @@ public final class TenantRules {
 
   /// The tenants in force. Invariant: no two prefixes overlap.
   ///
+  /// @param foreign the roles that keep their prefixes from other tenants, whatever the spec says
   /// @param fault what is wrong with `spec.auth.tenants`
-  public record Tenants(SortedMap<String, TenantLimits> byNamespace, @Nullable Finding fault) {}
+  public record Tenants(
+      SortedMap<String, TenantLimits> byNamespace,
+      SortedSet<String> foreign,
+      @Nullable Finding fault) {}
 
   /// @param isRestored whether the store may have prefixes that were revoked after its backup
   static Tenants inForce(ClusterSettings settings, StoredAccounts store, boolean isRestored) {
-    // An imported tenant gives up its prefix only for an entry that comes into force.
-    var adopted = new HashSet<>(listed(settings).stream().map(AuthSpec.Tenant::namespace).toList());
-    Tenants tenants;
-    do {
-      tenants = inForce(settings, store, isRestored, foreignRoles(store, adopted));
-    } while (adopted.retainAll(tenants.byNamespace().keySet()));
-    return tenants;
-  }
-
-  private static Tenants inForce(
-      ClusterSettings settings,
-      StoredAccounts store,
-      boolean isRestored,
-      List<ListedRole> foreign) {
     List<AuthSpec.Tenant> listed = listed(settings);
+    List<ListedRole> foreign = foreignRoles(store, listed);
     var valid = new ArrayList<AuthSpec.Tenant>();
     Finding fault = null;
     for (AuthSpec.Tenant entry : listed) {
@@ -62,25 +54,28 @@ public final class TenantRules {
     SortedMap<String, TenantLimits> tenants =
         fault == null ? new TreeMap<>() : stored(settings, listed, store, isRestored);
     valid.forEach(entry -> maybeAdd(tenants, entry.namespace(), entry.prefix(), quota(entry)));
-    return new Tenants(tenants, fault);
+    return new Tenants(
+        tenants, new TreeSet<>(foreign.stream().map(ListedRole::getName).toList()), fault);
   }
 
-  /// The roles that keep their prefixes: those made by hand, and the imported ones of namespaces
-  /// that are not adopted.
-  private static List<ListedRole> foreignRoles(StoredAccounts store, Set<String> adopted) {
+  /// The roles of tenants that an unmanaged user has, and those that nothing declares or owns.
+  private static List<ListedRole> foreignRoles(StoredAccounts store, List<AuthSpec.Tenant> listed) {
+    Set<String> held = store.rolesOfUnmanaged();
     return store.roles().values().stream()
-        .filter(role -> !prefix(role).isEmpty())
+        .filter(role -> role.hasTenant() || role.getName().startsWith(Grant.TENANT_ROLE))
         .filter(role ->
-            !role.getName().startsWith(Grant.TENANT_ROLE)
-                || (store.isImported(role.getName()) && !adopted.contains(namespace(role))))
+            held.contains(role.getName())
+                || (role.getOwner().isEmpty()
+                    && listed.stream().noneMatch(entry -> isOf(role.getName(), entry.namespace()))))
         .toList();
   }
 
-  private static String namespace(ListedRole role) {
-    return role.getName().split(":", 4)[2];
+  /// Whether this is the name of a role of this tenant, with any prefix.
+  static boolean isOf(String role, String namespace) {
+    return role.startsWith(Grant.TENANT_ROLE + namespace + ":");
   }
 
-  /// Empty unless the role is a tenant's. An import or a backup has it only in the role's name.
+  /// An import or a backup has it only in the role's name.
   private static ByteString prefix(ListedRole role) {
     String[] parts = role.getName().split(":", 4);
     return !role.hasTenant() && role.getName().startsWith(Grant.TENANT_ROLE) && parts.length == 4
@@ -88,20 +83,17 @@ public final class TenantRules {
         : role.getTenant().getPrefix();
   }
 
-  /// Names the role of another tenant that has keys of this entry, and the remedy.
+  /// Names a role that has keys of this entry and is not the entry's own, and the remedy.
   private static Optional<String> overlap(List<ListedRole> roles, AuthSpec.Tenant entry) {
     return roles.stream()
+        .filter(role -> !prefix(role).isEmpty())
         .filter(role -> overlaps(prefix(role), ByteString.copyFromUtf8(entry.prefix())))
         .map(ListedRole::getName)
-        .filter(role -> !role.startsWith(Grant.TENANT_ROLE + entry.namespace() + ":"))
+        .filter(role -> !role.equals(Grant.TENANT_ROLE + entry.namespace() + ":" + entry.prefix()))
         .findFirst()
         .map(role ->
-            "has a prefix that overlaps that of the role %s (%sdelete its users and that role)"
-                .formatted(
-                    role,
-                    role.startsWith(Grant.TENANT_ROLE)
-                        ? "list that imported tenant with a free prefix, or "
-                        : ""));
+            "has a prefix that overlaps that of the role %s (adopt its users, or delete them and that role)"
+                .formatted(role));
   }
 
   private static boolean overlaps(ByteString one, ByteString other) {
@@ -137,8 +129,8 @@ public final class TenantRules {
     if (entry.quotaBytes() != null && quota(entry) <= 0) {
       return Optional.of("has a quota of less than one byte");
     }
-    if (entry.quotaBytes() != null && settings.runsEtcd()) {
-      return Optional.of("has a quota, which upstream etcd cannot enforce");
+    if (!settings.hasAdminPort()) {
+      return Optional.of("needs the engine Kvorum and peer TLS");
     }
     return listed.stream()
         .filter(other -> !other.namespace().equals(entry.namespace()))
@@ -154,9 +146,9 @@ public final class TenantRules {
       StoredAccounts store,
       boolean isRestored) {
     var tenants = new TreeMap<String, TenantLimits>();
-    for (String name : store.marked(Grant.TENANT_ROLE)) {
+    for (String name : store.suffixes(Grant.TENANT_ROLE)) {
       String[] parts = name.split(":", 2);
-      if (parts.length < 2 || store.isImported(Grant.TENANT_ROLE + name)) {
+      if (parts.length < 2 || store.role(Grant.TENANT_ROLE + name).getOwner().isEmpty()) {
         continue;
       }
       Optional<AuthSpec.Tenant> same =

@@ -77,19 +77,11 @@ final class UserCredentials {
         new ObservedCredentials.Usable(
             secret.username(),
             password,
-            listed != null
-                && calls.accepts(leader, listed, Objects.requireNonNullElse(password, "")),
+            listed != null && password != null && calls.accepts(leader, listed, password),
             draft.wanted().equals(draft.before()),
             draft.rotatedAt()),
         fault,
         previous);
-  }
-
-  /// When the Secret was created, unless this pass has done that.
-  Optional<Instant> createdAt() {
-    return Optional.ofNullable(draft)
-        .map(each -> each.wanted().getMetadata().getCreationTimestamp())
-        .map(Instant::parse);
   }
 
   boolean isMissing() {

@@ -57,8 +57,8 @@ public final class UserReconciler implements Reconciler<StoreUser> {
   /// Bounds the users' load on the API server and the members.
   private static final int MAX_CONCURRENT_PASSES = 8;
 
-  /// A rotation takes four, and a restore up to eight.
-  private static final int MAX_STEPS_PER_PASS = 9;
+  /// A rotation takes four, and a restore up to ten.
+  private static final int MAX_STEPS_PER_PASS = 11;
 
   /// The errors that say nothing about the request. Logins expire, and are renewed.
   private static final Set<ErrorType> TRANSIENT =
@@ -203,7 +203,7 @@ public final class UserReconciler implements Reconciler<StoreUser> {
       List<StoreUser> namesakes) {
     StoreUser user = status.user();
     String name = UserRules.name(user);
-    ObservedAccounts seen = session.observe(name::equals, clock.instant());
+    ObservedAccounts seen = session.observe(clock.instant());
     var rules = new UserRules(seen, user);
     Optional<Finding> obstacle = rules.obstacle(namesakes);
     if (obstacle.isPresent() && rules.revokeDespiteObstacle(clock.instant()).isEmpty()) {
@@ -225,7 +225,7 @@ public final class UserReconciler implements Reconciler<StoreUser> {
         if (!accounts.session().equals(Optional.of(session))) {
           return false;
         }
-        seen = session.observe(name::equals, clock.instant());
+        seen = session.observe(clock.instant());
         credentials = secret.observe(session.calls(), session.leader(), seen.store());
         step = new UserRules(seen, user).next(namesakes, credentials, clock.instant());
         if (step instanceof AccountStep.Update update) {
@@ -247,7 +247,7 @@ public final class UserReconciler implements Reconciler<StoreUser> {
         lock.unlock();
       }
       if (step instanceof AccountStep.Report report) {
-        status.report(report, seen, credentials, secret.createdAt().orElseGet(clock::instant));
+        status.report(report, seen, credentials);
         return true;
       }
       Optional<Finding> failure =
@@ -279,7 +279,8 @@ public final class UserReconciler implements Reconciler<StoreUser> {
       return there == null || there.isMarkedForDeletion();
     } catch (KubernetesClientException e) {
       // The operator has no permissions in a namespace that it does not watch.
-      return e.getCode() == HttpURLConnection.HTTP_FORBIDDEN && !UserRules.hadUser(user);
+      return e.getCode() == HttpURLConnection.HTTP_FORBIDDEN
+          && (user.getStatus() == null || user.getStatus().username() == null);
     }
   }
 }

@@ -17,10 +17,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -45,14 +43,8 @@ public final class UserRules {
 
   private static final Finding TOO_MANY =
       new Finding(
-          Reason.NOT_ALLOWED,
+          Reason.INVALID_USER,
           "this namespace has too many StoreUsers or permissions; delete or shorten some");
-
-  /// Of two objects for one user, the one that has it wins, and otherwise the older.
-  private static final Comparator<StoreUser> PRECEDENCE =
-      Comparator.comparing((StoreUser each) -> !hadUser(each))
-          .thenComparing(each -> String.valueOf(each.getMetadata().getCreationTimestamp()))
-          .thenComparing(each -> each.getMetadata().getName());
 
   private final ObservedAccounts seen;
   private final StoredAccounts store;
@@ -103,6 +95,30 @@ public final class UserRules {
         .collect(Collectors.toSet());
   }
 
+  /// The names that these objects take over from somebody else.
+  public static Set<String> adopting(Stream<StoreUser> users) {
+    return declared(
+        users.filter(user -> user.getSpec().existingUser() == StoreUserSpec.ExistingUser.ADOPT));
+  }
+
+  /// Whether a StoreUser may take over the unmanaged user of this name. A tenant may have only the
+  /// users that are its own already.
+  static boolean mayAdopt(ObservedAccounts seen, String name) {
+    if (!seen.settings().hasAdminPort() || !name.contains("/")) {
+      return seen.settings().hasAdminPort();
+    }
+    String namespace = namespace(name);
+    return TenantRules.mayList(seen.settings(), namespace)
+        && seen.store().family(name).stream()
+            .allMatch(user ->
+                user.getRolesList().stream().anyMatch(role -> TenantRules.isOf(role, namespace)));
+  }
+
+  /// The namespace in the name of a tenant's user.
+  static String namespace(String name) {
+    return name.substring(0, name.indexOf('/'));
+  }
+
   private static boolean isOfTenant(StoreUser user) {
     return !user.clusterNamespace().equals(user.getMetadata().getNamespace());
   }
@@ -112,8 +128,9 @@ public final class UserRules {
         || (name.startsWith(BuiltInUser.RESERVED) && !name.contains("/"));
   }
 
-  public static boolean hadUser(StoreUser user) {
-    return user.getStatus() != null && user.getStatus().username() != null;
+  /// Whether the store records this object as the owner of the user.
+  private boolean isOwner(StoreUser object) {
+    return store.owner(name).equals(object.getMetadata().getUid());
   }
 
   /// Returns the first step that is due.
@@ -132,11 +149,7 @@ public final class UserRules {
 
   /// A tenant's new prefix may wait long for room in the store. Its users' revocations do not.
   Optional<AccountStep> revokeDespiteObstacle(Instant now) {
-    if (tenant == null
-        || !store.enabled()
-        || seen.closed()
-        || !hadUser(user)
-        || !store.isManaged(name)) {
+    if (tenant == null || !store.enabled() || seen.closed() || !isOwner(user)) {
       return Optional.empty();
     }
     List<AccountRules.Change> changes = AccountRules.narrow(store, evaluate().grant());
@@ -161,7 +174,7 @@ public final class UserRules {
     // A restored password may have been revoked, so the Secret says which earlier rotations work. A
     // restore may also drop them all. The current one comes last, because its absence tells that.
     var wanted = new ArrayList<ObservedCredentials.Usable>();
-    boolean mayBeRestored = seen.closed() || !store.isManaged(name);
+    boolean mayBeRestored = seen.closed() || !isOwner(user);
     if (!hasEnded && (mayBeRestored || !store.users().containsKey(usable.username()))) {
       credentials.previous().stream()
           .filter(each -> stillWorks(each.username(), now))
@@ -174,71 +187,41 @@ public final class UserRules {
             .or(() -> Optional.ofNullable(verdict.fault()))
             .or(() -> seen.closed() ? awaitCluster() : Optional.empty())
             .orElse(null);
-    // The first rotation marks them all as the operator's, so no foreign one may be left by then.
-    List<String> kept =
-        store.isManaged(name) || store.users().containsKey(usable.username())
-            ? wanted.stream().map(ObservedCredentials.Usable::username).toList()
-            : List.of();
+    List<String> kept = wanted.stream().map(ObservedCredentials.Usable::username).toList();
     // Revoking comes first, so that a Secret that cannot be written does not prevent it.
     return AccountRules.update(
             AccountRules.retire(store, verdict.grant(), kept, endsOthers),
             "earlier credentials of " + name + " end")
-        .or(() ->
-            AccountRules.update(inherited(usable), name + " has credentials of another object"))
-        .or(() ->
-            AccountRules.update(
-                certificates(), "the certificates of " + name + " have a new owner"))
+        .or(() -> AccountRules.update(otherCertificates(), "certificates of " + name + " end"))
+        .or(() -> AccountRules.takeOver(store, verdict.grant(), wanted))
+        .or(() -> AccountRules.update(ownCertificates(), name + " gets certificates"))
         .or(() ->
             wanted.stream()
-                .flatMap(each -> AccountRules.provide(seen, verdict.grant(), each).stream())
+                .flatMap(each -> AccountRules.provide(store, verdict.grant(), each).stream())
                 .findFirst())
         .orElse(new AccountStep.Report(fault, true));
   }
 
-  /// A deleted StoreUser may have had another kind of credentials. Upstream etcd can neither tell
-  /// nor change that.
-  private List<AccountRules.Change> inherited(ObservedCredentials.Usable usable) {
-    boolean isOwn = hadUser(user) || usable.saved() || usable.accepted();
-    return !isOwn && seen.settings().runsEtcd() && store.users().containsKey(usable.username())
-        ? List.of(AccountRules.deleteUser(usable.username()))
-        : List.of();
-  }
-
-  /// Revokes the certificates of a deleted StoreUser. Its users go too, which ends their watches.
-  /// An imported user's certificates stay beside those of the object that takes it over. Only its
-  /// status tells which after a restore, because some may have been revoked since the backup.
-  private List<AccountRules.Change> certificates() {
+  /// Revokes the certificates of an earlier owner. Its users go too, which ends their watches. An
+  /// adoption keeps imported certificates, but not restored ones, which may have been revoked.
+  private List<AccountRules.Change> otherCertificates() {
     String own = certificateRole(user);
-    List<String> roles = store.certificateRoles(name);
-    boolean mayBeRestored = hadSecret() && (seen.closed() || store.family(name).isEmpty());
-    var valid = new LinkedHashSet<String>();
-    if (own != null) {
-      valid.add(own);
-      if (mayBeRestored) {
-        // A role that the backup lacks is added. Otherwise the status would forget it.
-        Stream.ofNullable(user.getStatus().importedCertificateRoles())
-            .flatMap(List::stream)
-            .filter(role -> role.startsWith(CertificateRole.PREFIX + name + ":"))
-            .filter(role -> seen.closed() || roles.contains(role))
-            .forEach(valid::add);
-      } else if (roles.contains(own) || store.hasImportedUser(name)) {
-        valid.addAll(roles);
-      }
+    List<String> others =
+        store.certificateRoles(name).stream().filter(role -> !role.equals(own)).toList();
+    boolean adoptsThem =
+        own != null && !store.isManaged(name) && !store.family(name).isEmpty() && !seen.closed();
+    if (others.isEmpty() || isOwner(user) || adoptsThem) {
+      return List.of();
     }
-    var changes = new ArrayList<AccountRules.Change>();
-    if (!valid.containsAll(roles)) {
-      store.family(name).forEach(each -> changes.add(AccountRules.deleteUser(each.getName())));
-      roles.stream()
-          .filter(role -> !valid.contains(role))
-          .forEach(role -> changes.add(AccountRules.deleteRole(role)));
-    }
-    valid.forEach(role -> changes.addAll(AccountRules.role(store, role, List.of())));
-    return changes;
+    return Stream.concat(
+            store.family(name).stream().map(each -> AccountRules.deleteUser(each.getName())),
+            others.stream().map(AccountRules::deleteRole))
+        .toList();
   }
 
-  /// Unlike [#hadUser], it stays true when the cluster is deleted.
-  private boolean hadSecret() {
-    return user.getStatus() != null && user.getStatus().secretName() != null;
+  private List<AccountRules.Change> ownCertificates() {
+    String own = certificateRole(user);
+    return own == null ? List.of() : AccountRules.role(store, own, List.of());
   }
 
   /// Only the status knows of an earlier rotation that was deleted by hand.
@@ -246,7 +229,7 @@ public final class UserRules {
     StoreUserStatus status = Objects.requireNonNullElse(user.getStatus(), StoreUserStatus.EMPTY);
     List<String> previous = status.previousUsernames();
     Instant until = status.previousExpirationTime();
-    return (!hadUser(user) && !hadSecret())
+    return status.username() == null
         || (previous != null
             && until != null
             && previous.contains(username)
@@ -270,7 +253,7 @@ public final class UserRules {
 
   /// When the overlap began, for a Secret that is created again. A new object has no overlap.
   static Optional<Instant> rotatedAt(StoreUser user, Instant now) {
-    if (!hadUser(user)) {
+    if (user.getStatus() == null || user.getStatus().username() == null) {
       return Optional.empty();
     }
     return username(user).equals(user.getStatus().username())
@@ -286,11 +269,10 @@ public final class UserRules {
   /// A user keeps its last credentials, but not those of a deleted StoreUser with its name.
   private AccountStep withoutCredentials(Grant grant, Finding why) {
     List<AccountRules.Change> changes = List.of();
-    if (store.isManaged(name) && (hadUser(user) || why.reason() != Reason.PROGRESSING)) {
-      changes =
-          hadUser(user)
-              ? AccountRules.permissions(store, grant)
-              : AccountRules.revoke(store, Stream.of(name));
+    if (isOwner(user)) {
+      changes = AccountRules.permissions(store, grant);
+    } else if (store.isManaged(name) && why.reason() != Reason.PROGRESSING) {
+      changes = AccountRules.revoke(store, Stream.of(name));
     }
     return AccountRules.update(changes, name + " differs from its declaration")
         .orElse(new AccountStep.Report(why, false));
@@ -298,19 +280,25 @@ public final class UserRules {
 
   /// Why this object may not change the store. Its Secrets need not be read then.
   Optional<Finding> obstacle(List<StoreUser> others) {
+    if (!seen.settings().hasAdminPort()) {
+      return because(
+          Reason.INVALID_USER,
+          "StoreUsers need the engine Kvorum and peer TLS; give StoreCluster %s both, or make this user with kubectl kvorum ctl"
+              .formatted(seen.settings().naming().cluster()));
+    }
     if (tenant != null) {
       String role = Grant.tenantRole(namespace, tenant);
       // Members may be open until authentication is enabled, and any certificate is root's then.
-      if (!(store.enabled() || (seen.closed() && hadUser(user)))
-          || !store.roles().containsKey(role)
-          || !AccountRules.limits(seen, role, tenant).isEmpty()) {
+      if (!(store.enabled() || (seen.closed() && isOwner(user)))
+          || store.role(role).getOwner().isEmpty()
+          || !AccountRules.limits(store, role, tenant).isEmpty()) {
         return awaitCluster();
       }
     } else if (isOfTenant(user)) {
       return store.isManaged(name)
           ? awaitCluster()
           : because(
-              Reason.NOT_ALLOWED,
+              Reason.INVALID_TENANT,
               "StoreCluster %s in namespace %s does not allow this namespace; ask its owner for a valid entry in spec.auth.tenants"
                   .formatted(seen.settings().naming().cluster(), user.clusterNamespace()));
     }
@@ -319,57 +307,41 @@ public final class UserRules {
           Reason.INVALID_USER,
           "the name %s is reserved; create a StoreUser with another spec.username".formatted(name));
     }
+    // Of two objects for one user, its owner wins, and otherwise the older.
+    Comparator<StoreUser> precedence =
+        Comparator.comparing((StoreUser each) -> !isOwner(each))
+            .thenComparing(each -> String.valueOf(each.getMetadata().getCreationTimestamp()))
+            .thenComparing(each -> each.getMetadata().getName());
     return others.stream()
         .filter(other ->
             !other.isMarkedForDeletion()
                 && name(other).equals(name)
                 && !other.getMetadata().getName().equals(user.getMetadata().getName())
-                && PRECEDENCE.compare(other, user) < 0)
-        .min(PRECEDENCE)
+                && precedence.compare(other, user) < 0)
+        .min(precedence)
         .flatMap(other ->
             because(
-                Reason.USER_EXISTS,
+                Reason.INVALID_USER,
                 "StoreUser %s has the user %s already; delete one of the two"
                     .formatted(other.getMetadata().getName(), name)))
-        .or(this::foreignUser);
+        .or(this::unmanagedUser);
   }
 
-  private Optional<Finding> foreignUser() {
-    StoreUserSpec spec = user.getSpec();
+  private Optional<Finding> unmanagedUser() {
+    boolean mayAdopt = mayAdopt(seen, name);
     if (store.family(name).isEmpty()
         || store.isManaged(name)
-        || hadUser(user)
-        || (tenant == null && spec.existingUser() == StoreUserSpec.ExistingUser.ADOPT)) {
+        || (mayAdopt && user.getSpec().existingUser() == StoreUserSpec.ExistingUser.ADOPT)) {
       return Optional.empty();
     }
-    if (!store.isImported(Grant.USER_ROLE + name)) {
-      return because(
-          Reason.USER_EXISTS,
-          "the store has a user %s that the operator did not make; %s"
-              .formatted(
-                  name,
-                  tenant != null
-                      ? "choose another name"
-                      : "set spec.existingUser to Adopt to take it over"));
-    }
-    if (store.family(name).size() > 1
-        && !(seen.closed() && hadSecret())
-        && !overlap(user).isZero()) {
-      return because(
-          Reason.USER_EXISTS,
-          "the user %s was imported with several rotations; once all clients use %s, set spec.credentials.overlap to 0s to revoke the others"
-              .formatted(name, username(user)));
-    }
-    boolean hasPassword = spec.credentials().type() == StoreUserSpec.CredentialType.PASSWORD;
-    ListedUser imported = store.users().get(username(user));
-    return imported == null
-            || (!seen.settings().runsEtcd() && imported.getNoPassword() == hasPassword)
-            || (hasPassword && spec.credentials().passwordSecretRef() == null)
-        ? because(
-            Reason.USER_EXISTS,
-            "the user %s was imported, and new credentials would lock its clients out; give spec.credentials its type, rotation and passwordSecretRef"
-                .formatted(name))
-        : Optional.empty();
+    return because(
+        Reason.INVALID_USER,
+        "the store has a user %s that the operator does not manage; %s"
+            .formatted(
+                name,
+                mayAdopt
+                    ? "set spec.existingUser to Adopt, which ends all credentials but those in spec.credentials"
+                    : "choose another name"));
   }
 
   /// Why the user gets no new credentials.
@@ -424,7 +396,7 @@ public final class UserRules {
       } else if (tenant != null && !isWithin(range, ofPrefix(tenant.getPrefix()))) {
         fault =
             new Finding(
-                Reason.NOT_ALLOWED,
+                Reason.INVALID_USER,
                 invalid
                     + "this namespace has only the prefix "
                     + tenant.getPrefix().toStringUtf8());
@@ -444,33 +416,29 @@ public final class UserRules {
       granted.values().retainAll(has);
       fault = TOO_MANY;
     }
-    if (fault != null && hadUser(user) && !seen.closed()) {
+    if (fault != null && isOwner(user) && !seen.closed()) {
       has.forEach(each -> granted.putIfAbsent(each.toBuilder().clearPermType().build(), each));
     }
+    String owner = user.getMetadata().getUid();
     if (tenant == null) {
-      return new Verdict(new Grant(name, spec.root(), List.copyOf(granted.values()), null), fault);
+      return new Verdict(
+          new Grant(name, owner, spec.root(), List.copyOf(granted.values()), null), fault);
     }
-    if (fault == null
-        && (spec.root()
-            || spec.username() != null
-            || spec.existingUser() == StoreUserSpec.ExistingUser.ADOPT)) {
+    if (fault == null && (spec.root() || spec.username() != null)) {
       fault =
           new Finding(
-              Reason.NOT_ALLOWED,
-              "spec.root, spec.username and spec.existingUser are ignored outside the cluster's namespace");
+              Reason.INVALID_USER,
+              "spec.root and spec.username are ignored outside the cluster's namespace");
     }
     return new Verdict(
-        new Grant(name, false, List.copyOf(granted.values()), Grant.tenantRole(namespace, tenant)),
+        new Grant(
+            name, owner, false, List.copyOf(granted.values()), Grant.tenantRole(namespace, tenant)),
         fault);
   }
 
   /// The permissions that a user has in the store, as far as its tenant may have them.
   static List<Permission> stored(StoredAccounts store, String name, @Nullable TenantLimits tenant) {
-    return within(store.role(Grant.USER_ROLE + name).getPermissionsList(), tenant);
-  }
-
-  static List<Permission> within(Collection<Permission> all, @Nullable TenantLimits tenant) {
-    return all.stream()
+    return store.role(Grant.USER_ROLE + name).getPermissionsList().stream()
         .filter(each -> tenant == null || isWithin(each, ofPrefix(tenant.getPrefix())))
         .toList();
   }
@@ -481,7 +449,7 @@ public final class UserRules {
     int more = bytes(added) + (store.roles().containsKey(Grant.USER_ROLE + name) ? 0 : USER_COST);
     return more > 0
         && more
-                + store.marked(roles).stream()
+                + store.suffixes(roles).stream()
                     .mapToInt(
                         rest -> USER_COST + bytes(store.role(roles + rest).getPermissionsList()))
                     .sum()

@@ -1,6 +1,5 @@
 package io.kvorum.operator.users;
 
-import com.google.common.collect.Comparators;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
@@ -11,12 +10,10 @@ import io.kvorum.crds.TlsSpec;
 import io.kvorum.node.proto.tenancy.ListedRole;
 import io.kvorum.node.proto.tenancy.ListedUser;
 import io.kvorum.node.proto.tenancy.TenantLimits;
-import io.kvorum.operator.certificates.CertificateObserver;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.objects.ClusterSettings;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -43,16 +40,12 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
   }
 
   /// Reports why nothing was compared with the store. The rest of the status stays, because it
-  /// tells a restore what was revoked.
+  /// tells when an overlap ends.
   void report(Finding why) {
     write(why, before());
   }
 
-  void report(
-      AccountStep.Report report,
-      ObservedAccounts seen,
-      ObservedCredentials credentials,
-      Instant secretCreatedAt) {
+  void report(AccountStep.Report report, ObservedAccounts seen, ObservedCredentials credentials) {
     if (!report.verified()) {
       report(Objects.requireNonNull(report.finding()));
       return;
@@ -73,19 +66,15 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
                     ? ""
                     : "; those of %s still work until %s"
                         .formatted(String.join(", ", previous), until),
-                earlierCertificates(seen.settings(), secretCreatedAt));
+                earlierCertificates(seen.settings()));
     String namespace = user.getMetadata().getNamespace();
     TenantLimits tenant = seen.tenant(namespace);
     ListedRole role = seen.store().role(tenant == null ? "" : Grant.tenantRole(namespace, tenant));
-    int users = seen.store().marked(Grant.USER_ROLE + namespace + "/").size();
+    int users = seen.store().suffixes(Grant.USER_ROLE + namespace + "/").size();
     boolean updatesUsage =
         role.hasTenant()
             && (before().keys() == null
                 || ThreadLocalRandom.current().nextInt(users + 1) <= USAGE_UPDATES);
-    List<String> imported =
-        seen.store().certificateRoles(UserRules.name(user)).stream()
-            .filter(each -> !each.equals(UserRules.certificateRole(user)))
-            .toList();
     long quota = role.getTenant().getQuotaBytes();
     write(
         Objects.requireNonNullElse(report.finding(), new Finding(Reason.AS_EXPECTED, ready)),
@@ -98,26 +87,17 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
             until,
             updatesUsage ? Long.valueOf(role.getKeys()) : before().keys(),
             updatesUsage ? Long.valueOf(role.getBytes()) : before().bytes(),
-            quota == 0 ? null : quota,
-            imported.isEmpty() ? null : imported));
+            quota == 0 ? null : quota));
   }
 
-  /// With upstream etcd or another CA, a certificate logs in as any user with its name. Nothing
-  /// tells whether a deleted StoreUser had the name. It got no certificate once this object and its
-  /// Secret existed.
-  private String earlierCertificates(ClusterSettings settings, Instant secretCreatedAt) {
-    if (!settings.asksForCertificates(Plane.CLIENT)) {
-      return "";
-    }
-    Instant until =
-        Comparators.max(secretCreatedAt, Instant.parse(user.getMetadata().getCreationTimestamp()))
-            .plus(CertificateObserver.LEAF_VALIDITY)
-            .truncatedTo(ChronoUnit.SECONDS);
-    boolean isOwnCa = settings.tls(Plane.CLIENT).source() == TlsSpec.Source.OPERATOR;
-    return isOwnCa && (!settings.runsEtcd() || now.isAfter(until))
+  /// A certificate from another CA logs in as any user with its name. Nothing tells whether a
+  /// deleted StoreUser had the name.
+  private String earlierCertificates(ClusterSettings settings) {
+    return !settings.asksForCertificates(Plane.CLIENT)
+            || settings.tls(Plane.CLIENT).source() == TlsSpec.Source.OPERATOR
         ? ""
-        : "; if a deleted StoreUser had a certificate for %s, that works too until %s, or until you rotate the credentials"
-            .formatted(UserRules.username(user), isOwnCa ? until + " at the latest" : "it expires");
+        : "; if a deleted StoreUser had a certificate for %s, that works too until it expires, or until you rotate the credentials"
+            .formatted(UserRules.username(user));
   }
 
   /// Sets the conditions, and takes the other fields from `rest`.
@@ -129,23 +109,19 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
             : PASSING.contains(finding.reason())
                 ? ConditionList.Readiness.RECONCILING
                 : ConditionList.Readiness.STALLED;
-    // The next cluster with this name may have somebody else's user.
-    boolean hasNoUser =
-        Set.of(Reason.CLUSTER_NOT_FOUND, Reason.USER_EXISTS).contains(finding.reason());
     var status =
         new StoreUserStatus(
             generation,
             new ConditionList(before().conditions(), generation, now)
                 .add(readiness, finding)
                 .list(),
-            hasNoUser ? null : rest.username(),
+            rest.username(),
             rest.secretName(),
             rest.previousUsernames(),
             rest.previousExpirationTime(),
             rest.keys(),
             rest.bytes(),
-            rest.quotaBytes(),
-            rest.importedCertificateRoles());
+            rest.quotaBytes());
     if (!status.equals(user.getStatus())) {
       var changed = new StoreUser();
       changed.setMetadata(user.getMetadata());

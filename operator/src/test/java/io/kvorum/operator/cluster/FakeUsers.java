@@ -28,6 +28,7 @@ import io.kvorum.node.proto.etcd.AuthUserRevokeRoleRequest;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.tenancy.ListedRole;
 import io.kvorum.node.proto.tenancy.ListedUser;
+import io.kvorum.node.proto.tenancy.SetOwnerRequest;
 import io.kvorum.node.proto.tenancy.SetTenantRequest;
 import io.kvorum.operator.model.BuiltInUser;
 import io.kvorum.operator.model.DataOrigin;
@@ -61,8 +62,9 @@ import org.jspecify.annotations.Nullable;
 /// [UserRules]. The cache may be stale or empty, and the operator may crash after any call.
 ///
 /// Invariants: a declared user is not revoked; an invalid edit takes no permission; two tenants
-/// never share a key; no key is deleted; imported users stay; and access that the operator has
-/// revoked comes back with a restore only for an undeclared user that the status names.
+/// never share a key; no key is deleted; an unmanaged user changes only by its adoption; and access
+/// that the operator has revoked comes back with a restore only for an undeclared user that the
+/// status names.
 public final class FakeUsers {
   /// Earlier behaviour, which the invariants must find.
   public enum Bug {
@@ -71,7 +73,8 @@ public final class FakeUsers {
     FINALIZER_NEEDS_CLUSTER,
     RESTORED_STORE_IS_OPEN,
     UNDECLARED_USERS_ARE_NOT_NAMED,
-    CACHE_IS_TRUSTED
+    CACHE_IS_TRUSTED,
+    IMPORT_KEEPS_OWNERS
   }
 
   /// The accounts in a backup, with the password of each user.
@@ -96,7 +99,7 @@ public final class FakeUsers {
   private static final String UNLISTED_ROLE = "kvorum:tenant:old:/o/x/";
   private static final List<ClusterSettings> OVERLAPPING =
       tenants("a /o/, b /b/", "a /o/x/, b /b/", "a /a/, b /o/x/y/");
-  private static final ClusterSettings ADOPTING = tenants("a /o/, b /b/, old /p/").getFirst();
+  private static final ClusterSettings LISTING = tenants("a /a/, b /b/, old /o/x/").getFirst();
   private static final List<StoreUserSpec.KeyPermission> REVERSED =
       List.of(new StoreUserSpec.KeyPermission(null, "z", "a", null));
 
@@ -147,7 +150,7 @@ public final class FakeUsers {
   /// Runs after each call to the store.
   Runnable afterCall = () -> {};
 
-  private Set<String> providedAtOpening = Set.of();
+  private Set<String> adoptingAtOpening = Set.of();
   private boolean hasForeignUsers;
 
   public FakeUsers(ClusterSimulation sim) {
@@ -176,30 +179,30 @@ public final class FakeUsers {
     settled = false;
   }
 
+  /// The spec is wrong by itself, or overlaps the prefix of an unmanaged user.
   private boolean isInvalid(ClusterSettings spec) {
-    return INVALID.contains(spec) || (OVERLAPPING.contains(spec) && hasUnlistedTenant());
+    return INVALID.contains(spec)
+        || (OVERLAPPING.contains(spec) && hasUnlistedTenant())
+        || (isForeign(OF_TENANT) && (spec.equals(VALID.get(1)) || spec.equals(VALID.get(3))));
   }
 
   private boolean hasUnlistedTenant() {
-    return roles.containsKey(UNLISTED_ROLE)
-        && roles.containsKey("kvorum:imported:" + UNLISTED_ROLE);
+    return users.containsKey(OF_UNLISTED);
   }
 
-  /// An edit that overlaps the unlisted tenant, or a remedy. A person may forget the user.
+  /// An edit that overlaps the unlisted tenant, or a remedy.
   void disturbUnlistedTenant(RandomGenerator random) {
     switch (random.nextInt(8)) {
-      case 0 -> apply(ADOPTING);
-      case 1 -> deleteUnlistedTenant(random.nextBoolean());
+      case 0 -> apply(LISTING);
+      case 1 -> deleteUnlistedTenant();
       default -> apply(OVERLAPPING.get(random.nextInt(OVERLAPPING.size())));
     }
   }
 
-  private void deleteUnlistedTenant(boolean withUser) {
+  private void deleteUnlistedTenant() {
     if (decided && hasUnlistedTenant()) {
+      deleteUser(OF_UNLISTED);
       call(AuthRoleDeleteRequest.newBuilder().setRole(UNLISTED_ROLE).build());
-      if (withUser) {
-        deleteUser(OF_UNLISTED);
-      }
       apply(settings);
     }
   }
@@ -209,6 +212,7 @@ public final class FakeUsers {
     StoreUser before = objects.put(key(user), user);
     user.setStatus(before == null ? null : before.getStatus());
     user.getMetadata().setResourceVersion(Integer.toString(++serial));
+    user.getMetadata().setUid(before == null ? "uid" + serial : before.getMetadata().getUid());
     settled = false;
   }
 
@@ -233,6 +237,9 @@ public final class FakeUsers {
   /// One edit or fault.
   public void disturb(RandomGenerator random) {
     String key = OBJECTS.get(random.nextInt(OBJECTS.size()));
+    if (hasForeignUsers && random.nextInt(10) == 0) {
+      key = OF_TENANT;
+    }
     settled = false;
     switch (random.nextInt(14)) {
       case 0 -> apply(VALID.get(random.nextInt(VALID.size())));
@@ -278,7 +285,7 @@ public final class FakeUsers {
                 random.nextBoolean() ? "0s" : "24h"),
             null,
             null,
-            hasForeignUsers && parts[0].equals("default")
+            hasForeignUsers
                 ? StoreUserSpec.ExistingUser.ADOPT
                 : StoreUserSpec.ExistingUser.REJECT));
     apply(user);
@@ -309,8 +316,7 @@ public final class FakeUsers {
     checkRevoked();
   }
 
-  /// Authentication was disabled in the backup, and in the spec when the Pod was created. It was
-  /// enabled for the Job, which has therefore dropped no user.
+  /// Authentication was disabled in the backup, and in the spec when the Pod was created.
   void restoreIntoOpenPod(Backup backup) {
     podAwaitsAuth = false;
     restore(new Backup(false, backup.users(), backup.roles(), backup.passwords()));
@@ -330,9 +336,8 @@ public final class FakeUsers {
             Map.of(role, ListedRole.newBuilder().setName(role).build()),
             Map.of(IMPORTED, "source" + ++serial, "root", "source" + serial)));
     decided = true;
-    for (String name : List.of(IMPORTED, "root")) {
-      String mark = "kvorum:imported:kvorum:user:" + name;
-      roles.put(mark, ListedRole.newBuilder().setName(mark).build());
+    if (bugs.contains(Bug.IMPORT_KEEPS_OWNERS)) {
+      call(SetOwnerRequest.newBuilder().setRole(role).setOwner("of the source").build());
     }
   }
 
@@ -351,7 +356,6 @@ public final class FakeUsers {
     call(AuthUserAddRequest.newBuilder().setName(user).setPassword("foreign").build());
     for (String role : List.of(tenantRole, "kvorum:user:" + user)) {
       addRole(role);
-      addRole("kvorum:imported:" + role);
       call(AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build());
     }
     var grant = AuthRoleGrantPermissionRequest.newBuilder().setName("kvorum:user:" + user);
@@ -364,9 +368,7 @@ public final class FakeUsers {
   }
 
   private boolean isForeign(String name) {
-    String role = "kvorum:user:" + name;
-    return users.containsKey(name)
-        && (!roles.containsKey(role) || roles.containsKey("kvorum:imported:" + role));
+    return users.containsKey(name) && role("kvorum:user:" + name).getOwner().isEmpty();
   }
 
   public boolean servesClients() {
@@ -381,24 +383,26 @@ public final class FakeUsers {
   /// Who can log in with what, and reach which keys. Generated passwords all look the same.
   public Map<String, String> view() {
     var view = new TreeMap<String, String>();
-    users.forEach((name, user) ->
-        view.put(
-            name,
-            "%s %s %s"
-                .formatted(
-                    passwords.getOrDefault(name, "").replaceFirst("^generated\\d+", "generated"),
-                    new TreeSet<>(user.getRolesList()),
-                    user.getRolesList().stream()
-                        .flatMap(role -> role(role).getPermissionsList().stream())
-                        .map(each ->
-                            each.getPermType()
-                                + " "
-                                + each.getKey().toStringUtf8()
-                                + ".."
-                                + each.getRangeEnd().toStringUtf8())
-                        .sorted()
-                        .toList())));
+    users.keySet().forEach(name -> view.put(name, describe(name)));
     return view;
+  }
+
+  private String describe(String name) {
+    List<String> held = users.getOrDefault(name, ListedUser.getDefaultInstance()).getRolesList();
+    return "%s %s %s"
+        .formatted(
+            passwords.getOrDefault(name, "").replaceFirst("^generated\\d+", "generated"),
+            new TreeSet<>(held),
+            held.stream()
+                .flatMap(role -> role(role).getPermissionsList().stream())
+                .map(each ->
+                    each.getPermType()
+                        + " "
+                        + each.getKey().toStringUtf8()
+                        + ".."
+                        + each.getRangeEnd().toStringUtf8())
+                .sorted()
+                .toList());
   }
 
   // ---- the operator
@@ -469,11 +473,7 @@ public final class FakeUsers {
             seen,
             builtIn,
             new AuthRules.Users(
-                declared,
-                UserRules.declared(cache.values().stream().filter(UserRules::hadUser)),
-                absent,
-                verified,
-                waited)),
+                declared, UserRules.adopting(cache.values().stream()), absent, verified, waited)),
         key,
         root);
   }
@@ -513,7 +513,7 @@ public final class FakeUsers {
       Instant until =
           Objects.requireNonNull(credentials.usable()).rotatedAt().plus(Duration.ofDays(1));
       user.setStatus(
-          new StoreUserStatus(null, null, username, null, previous, until, null, null, null, null));
+          new StoreUserStatus(null, null, username, null, previous, until, null, null, null));
     }
   }
 
@@ -567,8 +567,7 @@ public final class FakeUsers {
     complained |=
         step instanceof AccountStep.Report report
             && report.finding() != null
-            && report.finding().reason() != Reason.PROGRESSING
-            && report.finding().reason() != Reason.CONFIGURING_AUTH;
+            && report.finding().reason() != Reason.PROGRESSING;
     if (step instanceof AccountStep.WriteSecret && key.equals(rejectedSecret)) {
       complained = true;
     } else if (step instanceof AccountStep.WriteSecret && survives()) {
@@ -589,11 +588,30 @@ public final class FakeUsers {
       generated.remove(key);
     } else if (step instanceof AccountStep.Update update) {
       for (int i = 0; i < update.changes().size() && survives(); i++) {
+        List<String> unmanaged = unmanaged();
+        List<String> before = unmanaged.stream().map(this::describe).toList();
         call(update.changes().get(i).request());
+        if (!unmanaged.stream().map(this::describe).toList().equals(before)) {
+          throw new AssertionError("an unmanaged user is changed by " + update.changes().get(i));
+        }
         afterCall.run();
         checkRevoked();
       }
     }
+  }
+
+  /// The users that the operator has neither made nor been asked to adopt.
+  private List<String> unmanaged() {
+    return Stream.of(IMPORTED, OF_TENANT, OF_UNLISTED, "app")
+        .filter(name -> isForeign(name) || (name.equals(IMPORTED) && users.containsKey(name)))
+        .filter(name -> !adopting().contains(name))
+        .toList();
+  }
+
+  /// While an entry is invalid, its tenant may be in force although the spec does not say so.
+  private Set<String> adopting() {
+    return UserRules.adopting(
+        cache.values().stream().filter(user -> isAllowed(user) || isInvalid(settings)));
   }
 
   private boolean survives() {
@@ -652,13 +670,12 @@ public final class FakeUsers {
                 .build());
       }
       case AuthRoleRevokePermissionRequest revoke -> {
-        checkMayLoseAccess(revoke.getRole());
         StoreUser owner =
             objects.get("default/" + revoke.getRole().substring("kvorum:user:".length()));
         assertThat(
                 decided
                     && owner != null
-                    && UserRules.hadUser(owner)
+                    && owner.getStatus() != null
                     && REVERSED.equals(owner.getSpec().permissions()))
             .as("an invalid edit takes a permission")
             .isFalse();
@@ -666,10 +683,17 @@ public final class FakeUsers {
             revoke.getRole(),
             withoutRange(revoke.getRole(), revoke.getKey(), revoke.getRangeEnd()).build());
       }
+      case SetOwnerRequest set ->
+          roles.put(
+              set.getRole(),
+              role(set.getRole()).toBuilder()
+                  .setName(set.getRole())
+                  .setOwner(set.getOwner())
+                  .build());
       case SetTenantRequest set -> setTenant(set);
       case AuthEnableRequest _, AuthDisableRequest _ -> {
         enabled = request instanceof AuthEnableRequest;
-        providedAtOpening = UserRules.declared(cache.values().stream().filter(UserRules::hadUser));
+        adoptingAtOpening = UserRules.adopting(cache.values().stream().filter(this::isAllowed));
         decided = true;
       }
       default ->
@@ -692,13 +716,8 @@ public final class FakeUsers {
   }
 
   private void deleteUser(String name) {
-    checkMayLoseAccess("kvorum:user:" + name);
-    assertThat(name).as("a deleted user").isNotEqualTo(IMPORTED);
-    assertThat(name.equals(OF_TENANT) && !settings.equals(VALID.get(2)))
-        .as("the imported user of a listed tenant is deleted")
-        .isFalse();
     for (StoreUser user : objects.values()) {
-      if (decided && UserRules.hadUser(user) && UserRules.username(user).equals(name)) {
+      if (decided && user.getStatus() != null && UserRules.username(user).equals(name)) {
         assertThat(isInvalid(settings) ? tenantsWereApplied : isAllowed(user))
             .as("the declared user %s is deleted", name)
             .isFalse();
@@ -750,9 +769,8 @@ public final class FakeUsers {
   private void checkIsolation(String role, Permission granted) {
     String tenant = role.substring(0, role.indexOf('/') + 1);
     roles.forEach((name, other) -> {
-      // No user has a mark.
-      boolean isMark = role.startsWith("kvorum:imported:") || name.startsWith("kvorum:imported:");
-      if (!isMark && name.contains("/") && !name.startsWith(tenant)) {
+      boolean isLeftOver = name.endsWith(OF_UNLISTED) && !hasUnlistedTenant();
+      if (!isLeftOver && name.contains("/") && !name.startsWith(tenant)) {
         assertThat(other.getPermissionsList())
             .as("the keys of %s, when %s gets its own", name, role)
             .noneMatch(each ->
@@ -760,12 +778,6 @@ public final class FakeUsers {
                     || granted.getKey().startsWith(each.getKey()));
       }
     });
-  }
-
-  private void checkMayLoseAccess(String role) {
-    assertThat(role.endsWith(OF_UNLISTED) && hasUnlistedTenant() && !settings.equals(ADOPTING))
-        .as("an unlisted, imported tenant loses access")
-        .isFalse();
   }
 
   /// The store must open in spite of an overlap, and report it. Then the remedy is applied.
@@ -777,9 +789,9 @@ public final class FakeUsers {
     assertThat(decided).as("clients are served").isTrue();
     assertThat(observe().tenants().fault() != null).isEqualTo(hasUnlistedTenant());
     if (random.nextBoolean()) {
-      apply(ADOPTING);
+      apply(LISTING);
     } else {
-      deleteUnlistedTenant(random.nextBoolean());
+      deleteUnlistedTenant();
     }
   }
 
@@ -791,11 +803,11 @@ public final class FakeUsers {
     });
   }
 
-  /// A warning excuses no user whose StoreUser the operator knew when it opened the store.
+  /// A warning excuses no user whose adoption the operator knew of when it opened the store.
   private boolean isNamed(String name) {
     return !bugs.contains(Bug.UNDECLARED_USERS_ARE_NOT_NAMED)
-        && !providedAtOpening.contains(name)
-        && AuthRules.undeclared(observe().store(), Set.of(BuiltInUser.ROOT))
+        && !adoptingAtOpening.contains(name)
+        && AuthRules.undeclared(observe().store(), Set.of(BuiltInUser.ROOT), true)
             .filter(warning -> (warning.message() + ",").contains(" " + name + ","))
             .isPresent();
   }
@@ -803,7 +815,7 @@ public final class FakeUsers {
   /// Corrects the spec and lets the operator finish: the store must be as declared. Then it deletes
   /// the cluster before its users, which must end.
   public void checkEnd() {
-    apply(INVALID.contains(settings) ? VALID.getFirst() : settings);
+    apply(isInvalid(settings) ? VALID.getFirst() : settings);
     objects.keySet().forEach(key -> given.putIfAbsent(key + "/password", "last"));
     for (int steps = 0; steps < 50; steps++) {
       step(sim.now.plus(Duration.ofDays(2)).plusSeconds(steps), true);
@@ -824,14 +836,7 @@ public final class FakeUsers {
             .isEqualTo(prefix(user).stream().toList());
       }
     }
-    if (users.containsKey(OF_TENANT) && settings.equals(VALID.getFirst())) {
-      assertThat(role("kvorum:user:" + OF_TENANT).getPermissionsList()).hasSize(1);
-    }
-    assertThat(role("kvorum:user:" + OF_UNLISTED).getPermissionsList()).isEmpty();
-    if (settings.equals(ADOPTING)) {
-      passwords.remove(OF_UNLISTED);
-    }
-    Stream.of(IMPORTED, OF_TENANT, "app").filter(this::isForeign).forEach(passwords::remove);
+    unmanaged().forEach(passwords::remove);
     assertThat(passwords).isEqualTo(expected);
     deleteCluster();
     List.copyOf(objects.keySet()).forEach(this::delete);

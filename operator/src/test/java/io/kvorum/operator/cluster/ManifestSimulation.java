@@ -471,7 +471,7 @@ final class ManifestSimulation {
     StoreState state = Demo.state(kubernetes.clusterRecord);
     state.getMetadata().setName("demo");
     api.put(state);
-    switch (new VolumeJobs(api.client, settings).fill(step, List.of())) {
+    switch (new VolumeJobs(api.client, settings).fill(step)) {
       case VolumeJobs.Draft.Impossible(String why) -> throw new FakeKubernetes.Forbidden(why);
       case VolumeJobs.Draft.Ready(CtlJob job) -> {
         world.recoveries.jobsAreBlocked = !FakeInfrastructure.starts(job);

@@ -100,8 +100,7 @@ public final class StepExecutorTest {
               stores,
               _ -> {},
               new AppliedObjects(),
-              new CertificateObserver(client, () -> 1),
-              List::of)
+              new CertificateObserver(client, () -> 1))
           .perform(settings, view, step);
     }
   }
@@ -395,8 +394,7 @@ public final class StepExecutorTest {
               stores,
               _ -> {},
               new AppliedObjects(),
-              new CertificateObserver(client, () -> 1),
-              List::of);
+              new CertificateObserver(client, () -> 1));
       assertThat(executor.perform(edited, besideACanary(0), CREATE_POD))
           .isEqualTo(new StepOutcome.Rejected("no"));
 

@@ -22,7 +22,7 @@ final class UserSimulationTest {
   }
 
   @Test
-  void unlistedImportedTenant_keepsItsPrefix_untilItIsListedOrDeleted() {
+  void unlistedImportedTenant_keepsItsPrefix_untilItIsDeleted() {
     Seeds.forEach(100, random -> run(random, null, true));
   }
 
@@ -33,7 +33,8 @@ final class UserSimulationTest {
     "FINALIZER_NEEDS_CLUSTER, stay terminating",
     "RESTORED_STORE_IS_OPEN, works again",
     "UNDECLARED_USERS_ARE_NOT_NAMED, works again",
-    "CACHE_IS_TRUSTED, the declared user"
+    "CACHE_IS_TRUSTED, the declared user",
+    "IMPORT_KEEPS_OWNERS, an unmanaged user is changed"
   })
   void plantedBug_isFound(FakeUsers.Bug bug, String message) {
     assertThatThrownBy(() ->

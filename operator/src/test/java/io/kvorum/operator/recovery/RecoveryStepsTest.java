@@ -101,7 +101,6 @@ final class RecoveryStepsTest {
                 + " --cluster-id=a1 --data-dir=/var/lib/kvorum/data --work-dir=/var/lib/kvorum-work"
                 + " --initial-advertise-peer-urls=https://p --initial-cluster=demo-1=https://p"
                 + " --initial-cluster-token=demo-7b1e0a52 --name=demo-1"
-                + " --drop-managed-users=true --declared-users=kvorum-backup"
                 + " --if-missing=true --result-file=/dev/termination-log");
   }
 
@@ -142,7 +141,7 @@ final class RecoveryStepsTest {
     var steps = new RecoverySteps(client, settings, new HashSet<>());
 
     steps.delete(new Step.DeleteJob("demo-1", ""));
-    steps.create((Step.CreateJob) RESTORE, List.of());
+    steps.create((Step.CreateJob) RESTORE);
 
     assertThat(podOfJob().getVolumes()).noneMatch(each -> each.getEphemeral() != null);
   }

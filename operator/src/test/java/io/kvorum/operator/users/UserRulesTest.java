@@ -12,11 +12,8 @@ import io.kvorum.crds.StoreUser;
 import io.kvorum.crds.StoreUserSpec;
 import io.kvorum.crds.StoreUserStatus;
 import io.kvorum.node.proto.auth.Permission;
-import io.kvorum.node.proto.etcd.AuthRoleGrantPermissionRequest;
-import io.kvorum.node.proto.etcd.AuthRoleRevokePermissionRequest;
 import io.kvorum.node.proto.tenancy.AccountsResponse;
 import io.kvorum.node.proto.tenancy.ListedRole;
-import io.kvorum.node.proto.tenancy.SetTenantRequest;
 import io.kvorum.operator.model.BuiltInUser;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.PodPolicy;
@@ -31,10 +28,15 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class UserRulesTest {
   private static final KubernetesSerialization YAML = new KubernetesSerialization();
   private static final String TENANTS = "auth: {tenants: [{namespace: a, prefix: b}]}";
+  private static final String NO_ADMIN_PORT = "tls: {peer: {source: None}}";
+  private static final AuthRules.Users NO_USERS =
+      new AuthRules.Users(Set.of(), Set.of(), Set.of(), Set.of(), Duration.ZERO);
 
   private final AccountsResponse.Builder store = AccountsResponse.newBuilder().setDecided(true);
 
@@ -56,6 +58,7 @@ final class UserRulesTest {
             "---\n{metadata: {name: %s, namespace: %s}, spec: {clusterRef: {name: demo, namespace: own}, %s}}"
                 .formatted(name, namespace, fields),
             StoreUser.class);
+    user.getMetadata().setUid(name);
     user.setSpec(Defaults.apply(user.getSpec(), StoreUserSpec.class));
     return user;
   }
@@ -86,8 +89,17 @@ final class UserRulesTest {
         .setEnabled(true)
         .addRolesBuilder()
         .setName("kvorum:tenant:" + namespace + ":" + prefix)
+        .setOwner(Grant.CLUSTER)
         .getTenantBuilder()
         .setPrefix(ByteString.copyFromUtf8(prefix));
+  }
+
+  /// The StoreUser that has this name owns it.
+  private ListedRole.Builder addManaged(String name) {
+    return store
+        .addRolesBuilder()
+        .setName("kvorum:user:" + name)
+        .setOwner(name.substring(name.indexOf('/') + 1));
   }
 
   private AccountStep sweep(boolean isConfirmed) {
@@ -107,9 +119,7 @@ final class UserRulesTest {
   @Test
   void fullStore_stillNarrowsAUser_andKeepsWhatIsOnlyWidened() {
     String before = "permissions: [{prefix: a}, {prefix: bb}, {prefix: c}]";
-    store
-        .addRolesBuilder()
-        .setName("kvorum:user:app")
+    addManaged("app")
         .addAllPermissions(
             new UserRules(seen(""), user("own", "app", before)).evaluate().grant().permissions());
     store.addUsersBuilder().setName("app").addRoles("kvorum:user:app").addRoles("root");
@@ -126,7 +136,7 @@ final class UserRulesTest {
   @Test
   void fullStore_stillDeletesUsers_whileATenantWaits_butNotTheOperator() {
     for (String name : List.of("app", BuiltInUser.OPERATOR.username())) {
-      store.addRolesBuilder().setName("kvorum:user:" + name);
+      addManaged(name);
       store.addUsersBuilder().setName(name);
     }
     ObservedAccounts seen = seen(TENANTS);
@@ -144,9 +154,8 @@ final class UserRulesTest {
     ObservedAccounts seen =
         seen(
             "auth: {tenants: [{namespace: a, prefix: /a/, quotaBytes: 1Mi}, {namespace: b, prefix: /b/}]}");
-    var users = new AuthRules.Users(Set.of(), Set.of(), Set.of(), Set.of(), Duration.ZERO);
 
-    assertThat(withoutRoom(AuthRules.next(seen, Map.of(), users)))
+    assertThat(withoutRoom(AuthRules.next(seen, Map.of(), NO_USERS)))
         .containsExactly("role: kvorum:tenant:a:/a/ tenant { prefix: /a/ quota_bytes: 1048576 }");
   }
 
@@ -154,18 +163,13 @@ final class UserRulesTest {
   void userOfATenant_isNarrowed_whileTheNewPrefixWaits() {
     addTenant("a", "/a/x");
     String spec = "auth: {tenants: [{namespace: a, prefix: /a/}]}";
-    store
-        .addRolesBuilder()
-        .setName("kvorum:user:a/app")
-        .addPermissionsBuilder()
-        .setKey(ByteString.copyFromUtf8("/a/x"));
+    addManaged("a/app").addPermissionsBuilder().setKey(ByteString.copyFromUtf8("/a/x"));
     store
         .addUsersBuilder()
         .setName("a/app")
         .addRoles("kvorum:user:a/app")
         .addRoles("kvorum:tenant:a:/a/x");
     StoreUser user = user("a", "app", "permissions: [{key: /a/y}]");
-    user.setStatus(YAML.unmarshal("username: a/app", StoreUserStatus.class));
 
     assertThat(requests(next(spec, user)))
         .containsExactly("role: \"kvorum:user:a/app\"\nkey: \"/a/x\"");
@@ -243,14 +247,14 @@ final class UserRulesTest {
     assertThat(rejection(next("", user("own", "old", ""))))
         .contains("set spec.existingUser to Adopt");
     assertThat(rejection(next(TENANTS, user("a", "old", "existingUser: Adopt"))))
-        .contains("did not make");
+        .contains("choose another name");
     assertThat(requests(next("", user("own", "old", "existingUser: Adopt")))).isNotEmpty();
   }
 
   @Test
   void userWithoutAnObject_goesWithItsRotations_onceThatIsConfirmed() {
-    store.addRolesBuilder().setName("kvorum:user:app");
-    store.addRolesBuilder().setName("kvorum:user:root");
+    addManaged("app");
+    addManaged("root");
     List.of("root", "app", "app~12", "app~1x", "apple")
         .forEach(name -> store.addUsersBuilder().setName(name));
 
@@ -262,25 +266,24 @@ final class UserRulesTest {
   @Test
   void builtInUser_hasNoRotations() {
     for (String name : List.of("root", "kvorum-backup")) {
-      store.addRolesBuilder().setName("kvorum:user:" + name);
+      addManaged(name);
       store.addUsersBuilder().setName(name + "~1");
       StoredAccounts stored = StoredAccounts.of(store.setEnabled(true).build());
 
-      assertThat(AccountRules.permissions(stored, new Grant(name, true, List.of(), null)))
-          .isEmpty();
-      assertThat(AuthRules.undeclared(stored, Set.of()).orElseThrow().message())
+      assertThat(AccountRules.permissions(stored, Grant.builtIn(name))).isEmpty();
+      assertThat(AuthRules.undeclared(stored, Set.of(), true).orElseThrow().message())
           .contains(name + "~1");
     }
   }
 
   /// The user `app` after its first rotation, whose overlap ends at the epoch.
   private UserRules rotated(String credentials) {
-    store.addRolesBuilder().setName("kvorum:user:app");
+    addManaged("app");
     addUsers("app", "app~1");
     StoreUser user = user("own", "app", "credentials: {%s}".formatted(credentials));
     user.setStatus(
         new StoreUserStatus(
-            null, null, "app~1", null, List.of("app"), Instant.EPOCH, null, null, null, null));
+            null, null, "app~1", null, List.of("app"), Instant.EPOCH, null, null, null));
     return new UserRules(seen(""), user);
   }
 
@@ -346,7 +349,7 @@ final class UserRulesTest {
 
   @Test
   void passwordOfADeletedObject_neverGetsThePermissionsOfItsSuccessor() {
-    store.addRolesBuilder().setName("kvorum:user:app");
+    addManaged("app").setOwner("deleted");
     addUsers("app");
     var rules =
         new UserRules(seen(""), user("own", "app", "root: true, credentials: {rotation: 1}"));
@@ -362,83 +365,58 @@ final class UserRulesTest {
   }
 
   private List<String> ofSuccessor(String type) {
-    StoreUser user = user("own", "app", "credentials: {type: %s}".formatted(type));
+    StoreUser user =
+        user("own", "app", "existingUser: Adopt, credentials: {type: %s}".formatted(type));
     user.getMetadata().setUid("new");
     store.addRolesBuilder().setName("kvorum:certificate:app:old");
     store.addRolesBuilder().setName("kvorum:certificate:apple:other");
-    return requests(next("tls: {client: {source: Operator}}", user));
+    var usable =
+        new ObservedCredentials.Usable(
+            "app", type.equals("Password") ? "secret" : null, false, false, Instant.EPOCH);
+    return requests(
+        new UserRules(seen("tls: {client: {source: Operator}}"), user)
+            .next(List.of(), new ObservedCredentials(usable, null, List.of()), Instant.EPOCH));
   }
 
   @Test
   void certificateOfADeletedObject_ends_beforeItsSuccessorGetsPermissions() {
-    store.addRolesBuilder().setName("kvorum:user:app");
+    addManaged("app");
     addUsers("app");
     String role = "role: \"kvorum:certificate:app:old\"";
 
     assertThat(ofSuccessor("Password")).containsExactly("name: \"app\"", role);
-    assertThat(ofSuccessor("Certificate"))
-        .containsExactly("name: \"app\"", role, "name: \"kvorum:certificate:app:new\"");
+    assertThat(ofSuccessor("Certificate")).containsExactly("name: \"app\"", role);
   }
 
   @Test
-  void certificateOfAnImportedUser_outlastsTheTakeOver() {
+  void certificateOfAnImportedUser_outlastsTheAdoption() {
     addImported("app", "app");
     store.getUsersBuilder(0).setNoPassword(true);
 
+    assertThat(ofSuccessor("Certificate"))
+        .containsExactly("role: \"kvorum:user:app\"\nowner: \"new\"");
+    role("kvorum:user:app").setOwner("new");
     assertThat(ofSuccessor("Certificate")).containsExactly("name: \"kvorum:certificate:app:new\"");
-    store.addRolesBuilder().setName("kvorum:certificate:app:new");
-    store.removeRoles(1);
-    assertThat(ofSuccessor("Certificate")).noneMatch(request -> request.contains(":old"));
-  }
-
-  private List<String> afterRestore(String status) {
-    store
-        .setEnabled(true)
-        .setDecided(false)
-        .addRolesBuilder()
-        .setName("kvorum:certificate:app:old");
-    StoreUser user = user("own", "app", "credentials: {type: Certificate}");
-    user.getMetadata().setUid("new");
-    user.setStatus(
-        YAML.unmarshal("username: app\nsecretName: app\n" + status, StoreUserStatus.class));
-    return requests(next("tls: {client: {source: Operator}}", user));
   }
 
   @Test
   void importedCertificate_staysRevoked_afterARestore() {
     addImported("app", "app");
+    store.setEnabled(true).setDecided(false).getUsersBuilder(0).setNoPassword(true);
 
-    assertThat(afterRestore("")).contains("role: \"kvorum:certificate:app:old\"");
-  }
-
-  @Test
-  void importedCertificates_followTheStatus_ifTheBackupIsFromAfterTheTakeOver() {
-    store.addRolesBuilder().setName("kvorum:user:app");
-    store.addRolesBuilder().setName("kvorum:certificate:app:new");
-    store.addRolesBuilder().setName("kvorum:certificate:app:kept");
-
-    assertThat(
-            afterRestore(
-                "importedCertificateRoles: ['kvorum:certificate:app:kept', 'kvorum:certificate:app:later', 'kvorum:user:forged']"))
-        .containsExactly(
-            "role: \"kvorum:certificate:app:old\"", "name: \"kvorum:certificate:app:later\"");
-  }
-
-  @Test
-  void importedCertificate_staysValid_ifARestoreHasDroppedItsUser() {
-    assertThat(afterRestore("importedCertificateRoles: ['kvorum:certificate:app:old']"))
-        .containsExactly("name: \"kvorum:certificate:app:new\"");
+    assertThat(ofSuccessor("Certificate")).contains("role: \"kvorum:certificate:app:old\"");
   }
 
   @Test
   void certificateWithoutAnObject_ends_unlessItsUserIsImported() {
     addImported("kept", "kept");
+    addManaged("app");
     store.addRolesBuilder().setName("kvorum:certificate:kept:old");
     store.addRolesBuilder().setName("kvorum:certificate:app:old");
-    store.addUsersBuilder().setName("app");
 
     assertThat(sweep(false)).isInstanceOf(AccountStep.Report.class);
-    assertThat(requests(sweep(true))).containsExactly("role: \"kvorum:certificate:app:old\"");
+    assertThat(requests(sweep(true)))
+        .containsExactly("role: \"kvorum:certificate:app:old\"", "role: \"kvorum:user:app\"");
   }
 
   private AccountStep open(Set<String> declared, Set<String> verified) {
@@ -460,24 +438,13 @@ final class UserRulesTest {
   }
 
   @Test
-  void newCluster_waitsForAnAdoption_butDeletesNoUserThatItNeverHad() {
-    addImported("app", "app");
-    store.setEnabled(true).setDecided(false);
-    var early = new AuthRules.Users(Set.of("app"), Set.of(), Set.of(), Set.of(), Duration.ZERO);
-    var late =
-        new AuthRules.Users(
-            Set.of("app"), Set.of(), Set.of(), Set.of(), AuthRules.MAX_WAIT_FOR_USERS);
-
-    assertThat(AuthRules.next(seen(""), Map.of(), early)).isInstanceOf(AccountStep.Report.class);
-    assertThat(requests(AuthRules.next(seen(""), Map.of(), late))).containsExactly("");
-  }
-
-  @Test
   void restoredStore_opensWithoutADeletedUser_alsoWithoutSpecAuth() {
-    store.setEnabled(true).setDecided(false).addRolesBuilder().setName("kvorum:user:app");
+    store.setEnabled(true).setDecided(false);
+    addManaged("app");
     addUsers("app");
 
     assertThat(seen("").closed()).isTrue();
+    assertThat(seen(NO_ADMIN_PORT).closed()).isTrue();
     assertThat(requests(sweep(false)))
         .containsExactly("name: \"app\"", "role: \"kvorum:user:app\"", "");
   }
@@ -486,8 +453,8 @@ final class UserRulesTest {
   void prefixOfAForeignRole_isInvalid_andDelaysNoRevocation() {
     addTenant("a", "a");
     addTenant("old", "bb");
-    store.addRolesBuilder().setName("kvorum:imported:kvorum:tenant:old:bb");
-    store.addRolesBuilder().setName("kvorum:user:gone");
+    role("kvorum:tenant:old:bb").clearOwner();
+    addManaged("gone");
     var gone = new AuthRules.Users(Set.of(), Set.of(), Set.of("gone"), Set.of(), Duration.ZERO);
     String moved = "auth: {tenants: [{namespace: a, prefix: b}, {namespace: old, prefix: c}]}";
     assertThat(seen(moved).tenants().fault()).isNull();
@@ -500,42 +467,11 @@ final class UserRulesTest {
     }
   }
 
-  @Test
-  void importedUser_outlastsARecovery_whileItsEntryIsInvalid() {
-    addTenant("a", "b");
-    addImported("a/app", "a/app");
-    ListedRole.Builder role = role("kvorum:user:a/app");
-    Permission granted = role.addPermissionsBuilder().setKey(ByteString.copyFromUtf8("b1")).build();
-    store.setDecided(false);
-    String invalid = "auth: {tenants: [{namespace: a, prefix: cc}, {namespace: c, prefix: c}]}";
-    var none = new AuthRules.Users(Set.of(), Set.of(), Set.of(), Set.of(), Duration.ZERO);
-
-    assertThat(requests(AuthRules.next(seen(invalid), Map.of(), none)))
-        .doesNotContain("name: \"a/app\"");
-    changePermissions(invalid, 2);
-    assertThat(role.getPermissionsList()).isEmpty();
-    changePermissions(TENANTS, 2);
-    assertThat(role.getPermissionsList()).containsExactly(granted);
-  }
-
-  @Test
-  void importedUser_losesAPrefixThatAnotherHasNow_ifAJobHasDroppedItsInvalidTenant() {
-    addImported("a/app", "a/app");
-    ListedRole.Builder role = role("kvorum:user:a/app");
-    role.addPermissionsBuilder().setKey(ByteString.copyFromUtf8("b1"));
-
-    changePermissions(
-        "auth: {tenants: [{namespace: a, prefix: a, quotaBytes: 0}, {namespace: c, prefix: b}]}",
-        2);
-
-    assertThat(role.getPermissionsList()).isEmpty();
-  }
-
   /// Neither an import nor a backup has the limits of a tenant.
   private void addImportedTenant(String prefix) {
     store.setEnabled(true).addRolesBuilder().setName("kvorum:tenant:old:" + prefix);
-    store.addRolesBuilder().setName("kvorum:imported:kvorum:tenant:old:" + prefix);
     addImported("old/app", "old/app");
+    store.getUsersBuilder(0).addRoles("kvorum:tenant:old:" + prefix);
   }
 
   @Test
@@ -545,61 +481,94 @@ final class UserRulesTest {
     assertThat(seen(TENANTS).tenants().byNamespace()).isEmpty();
     assertThat(seen(TENANTS).tenants().fault()).asString().contains("kvorum:tenant:old:bb");
 
-    String withoutAdminPort = TENANTS + ", tls: {peer: {source: None}}";
-    assertThat(seen(withoutAdminPort).tenants().byNamespace()).isEmpty();
-
     store.setDecided(false);
     assertThat(seen(TENANTS).closed()).isTrue();
     assertThat(seen(TENANTS).tenants().byNamespace()).isEmpty();
     assertThat(seen(TENANTS).tenants().fault())
         .asString()
-        .contains("list that imported tenant", "delete its users");
+        .contains("adopt its users, or delete them");
   }
 
   @Test
-  void importedTenant_keepsItsPrefix_whileItsOwnEntryIsNotInForce() {
+  void importedUser_keepsItsPrefix_andIsNamed_whenItsTenantMovesOrGoes() {
     addImportedTenant("b");
-    addTenant("c", "c");
-    String spec = "auth: {tenants: [{namespace: a, prefix: b}, {namespace: old, prefix: c}, %s]}";
+    String listed = "auth: {tenants: [{namespace: old, prefix: %s}]}";
+    assertThat(requests(AuthRules.next(seen(listed.formatted("b")), Map.of(), NO_USERS)))
+        .startsWith("role: \"kvorum:tenant:old:b\"\nowner: \"StoreCluster\"");
+    role("kvorum:tenant:old:b").setOwner(Grant.CLUSTER);
+    assertThat(AuthRules.undeclared(seen("").store(), Set.of(), false)).isEmpty();
 
-    assertThat(seen(spec.formatted("{namespace: c, prefix: d}")).tenants().byNamespace())
-        .containsOnlyKeys("a", "c", "old");
-    assertThat(
-            seen(spec.formatted("{namespace: c, prefix: d, quotaBytes: 0}"))
-                .tenants()
-                .byNamespace())
-        .containsOnlyKeys("c");
-    store.addRolesBuilder().setName("kvorum:imported:kvorum:tenant:c:c");
-    assertThat(seen(spec.formatted("{namespace: d, prefix: d}")).tenants().byNamespace())
-        .containsOnlyKeys("d");
+    assertThat(seen(listed.formatted("bb")).tenants().fault()).asString().contains("adopt");
+    var release = AccountRules.setOwner("kvorum:tenant:old:b", "");
+    assertThat(((AccountStep.Update) sweep(true)).changes()).containsExactly(release);
+    role("kvorum:tenant:old:b").clearOwner();
+    assertThat(AuthRules.undeclared(seen("").store(), Set.of(), false).orElseThrow().message())
+        .endsWith("these 1: old/app");
+  }
+
+  /// The old role stays for the imported user, and has no quota any more.
+  @Test
+  void managedUser_leavesTheRoleOfAFormerPrefix_withoutItsLoop() {
+    addImportedTenant("b");
+    addTenant("old", "c");
+    addManaged("old/own");
+    store.addUsersBuilder().setName("old/own").addRoles("kvorum:tenant:old:b");
+    ObservedAccounts seen = seen("auth: {tenants: [{namespace: old, prefix: c}]}");
+
+    assertThat(requests(AuthRules.next(seen, Map.of(), NO_USERS)))
+        .containsExactly(
+            "user: \"old/own\"\nrole: \"kvorum:tenant:old:c\"",
+            "name: \"old/own\"\nrole: \"kvorum:tenant:old:b\"");
   }
 
   @Test
-  void importedUser_staysATenant_whileNoPrefixIsInForce() {
+  void adoption_givesTheNewPasswordNoOldPermission() {
+    addImportedTenant("b");
+    addTenant("old", "c");
+    store.getUsersBuilder(0).addRoles("root");
+    role("kvorum:user:old/app").addPermissionsBuilder().setKey(ByteString.copyFromUtf8("b1"));
+    String spec = "auth: {tenants: [{namespace: old, prefix: c}]}";
+
+    assertThat(rejection(next(spec, user("old", "app", "")))).contains("to Adopt");
+    assertThat(requests(next(spec, user("old", "app", "existingUser: Adopt"))))
+        .containsExactly(
+            "role: \"kvorum:user:old/app\"\nkey: \"b1\"",
+            "name: \"old/app\"\nrole: \"root\"",
+            "name: \"old/app\"\npassword: \"secret\"",
+            "role: \"kvorum:user:old/app\"\nowner: \"app\"");
+  }
+
+  @Test
+  void restoredStore_opensWithTheUser_thatAStrangerAsksToAdopt() {
+    addImportedTenant("b");
+
+    assertThat(requests(open(Set.of("old/app"), Set.of()))).containsExactly("");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {NO_ADMIN_PORT, "engine: Etcd"})
+  void withoutTheAdminPort_usersAndTenantsAreRejected_andNothingIsRevoked(String spec) {
     addTenant("a", "b");
-    addImported("a/app", "a/app");
-    store.setDecided(false);
-    String invalid = "auth: {tenants: [{namespace: a, prefix: a, quotaBytes: 0}]}";
-    var none = new AuthRules.Users(Set.of(), Set.of(), Set.of(), Set.of(), Duration.ZERO);
+    addManaged("a/app");
+    String needs = "the engine Kvorum and peer TLS";
 
-    var step = (AccountStep.Update) AuthRules.next(seen(invalid), Map.of(), none);
+    assertThat(rejection(next(spec, user("own", "app", "")))).contains(needs);
+    assertThat(rejection(AuthRules.next(seen(spec + ", " + TENANTS), Map.of(), NO_USERS)))
+        .contains(needs);
+  }
 
-    assertThat(requests(step)).contains("user: \"a/app\"\nrole: \"kvorum:tenant:a\"");
-    var limits = (SetTenantRequest) step.changes().getLast().request();
-    assertThat(limits.getTenant().getPrefix().isValidUtf8()).as("a spec can name it").isFalse();
-    role("kvorum:tenant:a:b").setName(limits.getRole()).setTenant(limits.getTenant());
-    store.setDecided(true).getUsersBuilder(0).addRoles(limits.getRole());
-    assertThat(seen(invalid).tenants().byNamespace()).isEmpty();
-    assertThat(AuthRules.next(seen(invalid), Map.of(), none))
-        .isInstanceOf(AccountStep.Report.class);
-    assertThat(requests(AuthRules.next(seen(TENANTS), Map.of(), none)))
-        .containsSubsequence(
-            "user: \"a/app\"\nrole: \"kvorum:tenant:a:b\"", "role: \"kvorum:tenant:a\"");
+  @Test
+  void ownerOfAUser_keepsIt_fromAnObjectThatWouldComeFirst() {
+    addManaged("app").setOwner("second");
+    StoreUser second = user("own", "second", "username: app");
+
+    assertThat(rejection(next("", user("own", "first", "username: app"), second)))
+        .startsWith("StoreUser second has the user app");
   }
 
   @Test
   void restoredStore_opensWithoutAUserThatWasDeletedWhileItWaited() {
-    store.addRolesBuilder().setName("kvorum:user:app");
+    addManaged("app");
     addUsers("app");
 
     assertThat(requests(open(Set.of(), Set.of("app")))).startsWith("name: \"app\"");
@@ -608,7 +577,7 @@ final class UserRulesTest {
   @Test
   void tenantWithANewPrefix_staysATenant_withoutItsUsersLoops() {
     addTenant("a", "b/x");
-    store.addRolesBuilder().setName("kvorum:user:a/app");
+    addManaged("a/app");
     store.addUsersBuilder().setName("a/app").addRoles("kvorum:tenant:a:b/x");
     var users = new AuthRules.Users(Set.of("a/app"), Set.of(), Set.of(), Set.of(), Duration.ZERO);
 
@@ -659,7 +628,7 @@ final class UserRulesTest {
     assertThat(
             AccountRules.retire(
                 StoredAccounts.of(store.build()),
-                new Grant("app", false, List.of(), null),
+                new Grant("app", "app", false, List.of(), null),
                 List.of("app~12"),
                 false))
         .map(change -> change.request().toString().strip())
@@ -673,9 +642,7 @@ final class UserRulesTest {
             .evaluate()
             .grant();
     Permission read = grant.permissions().getFirst();
-    store
-        .addRolesBuilder()
-        .setName("kvorum:user:app")
+    addManaged("app")
         .addPermissions(read.toBuilder().setPermType(Permission.Type.READWRITE))
         .addPermissions(read);
 
@@ -687,57 +654,6 @@ final class UserRulesTest {
   private void addImported(String name, String username) {
     store.addUsersBuilder().setName(username).addRoles("kvorum:user:" + name);
     store.addRolesBuilder().setName("kvorum:user:" + name);
-    store.addRolesBuilder().setName("kvorum:imported:kvorum:user:" + name);
-  }
-
-  @Test
-  void importedUser_isRevokedWithItsTenant_unlessThatWasNeverDeclared() {
-    addTenant("a", "b");
-    addImported("a/app", "a/app");
-
-    assertThat(requests(sweep(false))).startsWith("name: \"a/app\"");
-    store.addRolesBuilder().setName("kvorum:imported:kvorum:tenant:a:b");
-    assertThat(sweep(true)).isInstanceOf(AccountStep.Report.class);
-  }
-
-  @Test
-  void importedUser_staysInItsTenant_whenThePrefixChanges() {
-    addTenant("a", "bb");
-    addImported("a/app", "a/app");
-    var none = new AuthRules.Users(Set.of(), Set.of(), Set.of(), Set.of(), Duration.ZERO);
-
-    assertThat(requests(AuthRules.next(seen(TENANTS), Map.of(), none)))
-        .containsSubsequence(
-            "name: \"kvorum:tenant:a:b\"", "user: \"a/app\"\nrole: \"kvorum:tenant:a:b\"");
-  }
-
-  @Test
-  void importedUser_getsItsPermissionsBack_whenAnEditOfThePrefixIsUndone() {
-    addTenant("a", "b");
-    addImported("a/app", "a/app");
-    ListedRole.Builder role = role("kvorum:user:a/app");
-    Permission granted = role.addPermissionsBuilder().setKey(ByteString.copyFromUtf8("b1")).build();
-    for (int calls = 1; calls <= 3; calls++) {
-      changePermissions("auth: {tenants: [{namespace: a, prefix: typo}]}", calls);
-      assertThat(role.getPermissionsCount()).isLessThanOrEqualTo(calls == 1 ? 1 : 0);
-      changePermissions(TENANTS, 2);
-      assertThat(role.getPermissionsList()).containsExactly(granted);
-      assertThat(role("kvorum:imported:kvorum:user:a/app").getPermissionsList()).isEmpty();
-    }
-  }
-
-  /// The operator crashes after each call. No role has more than one permission.
-  private void changePermissions(String spec, int calls) {
-    var none = new AuthRules.Users(Set.of(), Set.of(), Set.of(), Set.of(), Duration.ZERO);
-    for (int i = 0; i < calls; i++) {
-      var step = (AccountStep.Update) AuthRules.next(seen(spec), Map.of(), none);
-      Object request = step.changes().getFirst().request();
-      if (request instanceof AuthRoleGrantPermissionRequest grant) {
-        role(grant.getName()).addPermissions(grant.getPerm());
-      } else if (request instanceof AuthRoleRevokePermissionRequest revoke) {
-        role(revoke.getRole()).clearPermissions();
-      }
-    }
   }
 
   private ListedRole.Builder role(String name) {
@@ -748,62 +664,18 @@ final class UserRulesTest {
   }
 
   @Test
-  void importedUser_isNotReplaced_byAnotherRotationOrType() {
-    addImported("app", "app~2");
-    String named = "credentials: {passwordSecretRef: {name: old}, rotation: %d}";
-
-    assertThat(rejection(next("", user("own", "app", named.formatted(0)))))
-        .contains("was imported");
-    assertThat(next("", user("own", "app", named.formatted(2))))
-        .isInstanceOf(AccountStep.Update.class);
-    store.getUsersBuilder(0).setNoPassword(true);
-    assertThat(rejection(next("", user("own", "app", named.formatted(2)))))
-        .contains("was imported");
-  }
-
-  @Test
-  void importedOverlap_endsOnlyOnRequest() {
-    addImported("app", "app~1");
-    addUsers("app");
-    String named = "credentials: {passwordSecretRef: {name: old}, rotation: 1, overlap: %s}";
-
-    assertThat(rejection(next("", user("own", "app", named.formatted("24h")))))
-        .contains("several rotations");
-    assertThat(requests(next("", user("own", "app", named.formatted("0s")))))
-        .containsExactly("name: \"app\"");
-  }
-
-  @Test
-  void importedOverlap_outlastsARestore_unlessTheObjectHasEndedIt() {
-    addImported("app", "app~1");
-    addUsers("app");
-    store.setEnabled(true).setDecided(false);
-    StoreUser user =
-        user("own", "app", "credentials: {passwordSecretRef: {name: old}, rotation: 1}");
-
-    assertThat(rejection(next("", user))).contains("several rotations");
-    user.setStatus(YAML.unmarshal("secretName: app", StoreUserStatus.class));
-    assertThat(requests(next("", user))).containsExactly("name: \"app\"");
-  }
-
-  @Test
-  void importedAccounts_stay_untilAnObjectTakesThemOver() {
-    store.setEnabled(true).addUsersBuilder().setName("app");
+  void importedAccounts_stay_untilAnObjectAdoptsThem() {
+    addImportedTenant("b");
+    addImported("app", "app");
     store.addUsersBuilder().setName("root").addRoles("root");
-    store.addRolesBuilder().setName("kvorum:user:app");
-    store.addRolesBuilder().setName("kvorum:tenant:a:b");
-    for (String role : List.of("user:app", "user:root", "tenant:a:b")) {
-      store.addRolesBuilder().setName("kvorum:imported:kvorum:" + role);
-    }
 
     assertThat(sweep(true)).isInstanceOf(AccountStep.Report.class);
     assertThat(AuthRules.builtIn(seen("auth: {}"), true)).isEmpty();
-    assertThat(rejection(next("", user("own", "app", "")))).contains("was imported");
-    assertThat(
-            requests(next("", user("own", "app", "credentials: {passwordSecretRef: {name: old}}"))))
+    assertThat(rejection(next("", user("own", "app", "")))).contains("does not manage");
+    assertThat(requests(next("", user("own", "app", "existingUser: Adopt"))))
         .as("an adoption whose password is rejected has not begun")
-        .startsWith(
-            "name: \"app\"\npassword: \"secret\"", "role: \"kvorum:imported:kvorum:user:app\"");
+        .containsExactly(
+            "name: \"app\"\npassword: \"secret\"", "role: \"kvorum:user:app\"\nowner: \"app\"");
   }
 
   @Test
@@ -812,21 +684,5 @@ final class UserRulesTest {
     assertThat(AuthRules.builtIn(seen("auth: {}"), true)).as("it has lost its role").hasSize(1);
     store.getUsersBuilder(0).addRoles("root");
     assertThat(AuthRules.builtIn(seen("auth: {}"), true)).isEmpty();
-  }
-
-  @Test
-  void importedUser_isRevoked_ifARestoreHasDroppedItsRemovedTenant() {
-    addImported("a/app", "a/app");
-    assertThat(requests(sweep(false))).startsWith("name: \"a/app\"");
-  }
-
-  @Test
-  void importedTenant_isTakenOver_byAnEntryWithAnotherPrefix() {
-    addTenant("a", "old");
-    store.addRolesBuilder().setName("kvorum:imported:kvorum:tenant:a:old");
-    var none = new AuthRules.Users(Set.of(), Set.of(), Set.of(), Set.of(), Duration.ZERO);
-
-    assertThat(requests(AuthRules.next(seen(TENANTS), Map.of(), none)))
-        .contains("role: \"kvorum:imported:kvorum:tenant:a:old\"");
   }
 }

@@ -36,6 +36,8 @@ import io.kvorum.node.proto.etcd.AuthenticateRequest;
 import io.kvorum.node.proto.etcd.AuthenticateResponse;
 import io.kvorum.node.proto.tenancy.AccountsRequest;
 import io.kvorum.node.proto.tenancy.AccountsResponse;
+import io.kvorum.node.proto.tenancy.SetOwnerRequest;
+import io.kvorum.node.proto.tenancy.SetOwnerResponse;
 import io.kvorum.node.proto.tenancy.TenancyGrpc;
 import io.kvorum.operator.CrudServer;
 import io.kvorum.operator.Demo;
@@ -45,10 +47,8 @@ import io.kvorum.operator.cluster.status.StepResult;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.model.CertificateState;
 import io.kvorum.operator.model.ClusterRecord;
-import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.Decision;
 import io.kvorum.operator.model.ReadResult;
-import io.kvorum.operator.model.RestoreRecord;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
 import io.kvorum.operator.store.AdminClient;
@@ -62,7 +62,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -91,6 +90,8 @@ final class UserStatusesTest {
   private final Set<String> otherRoles = ConcurrentHashMap.newKeySet();
   private final Map<String, String> passwords = new ConcurrentHashMap<>();
   private volatile boolean decided = true;
+  private final Map<String, String> owners = new ConcurrentHashMap<>();
+  private boolean isRestored;
   private ClusterAccounts cluster;
   private Server member;
   private UserReconciler reconciler;
@@ -176,10 +177,11 @@ final class UserStatusesTest {
   }
 
   @Test
-  void reimport_isReported_andTheUserStaysItsOwn() {
+  void reimport_isReported() {
     pass();
 
-    cluster.publish(new ClusterAccounts.Cluster(Demo.settings(""), "c2", null, true, true, ""));
+    cluster.publish(
+        new ClusterAccounts.Cluster(Demo.settings(""), "c2", null, true, true, false, ""));
     StoreUserStatus status = pass();
 
     assertThat(ConditionList.holds(status.conditions(), ConditionType.READY)).isFalse();
@@ -190,12 +192,14 @@ final class UserStatusesTest {
   @Test
   void operatorsPassword_isStillTried_afterItsSecretWasReplaced() {
     var settings = Demo.settings("auth: {}, tls: {peer: {source: None}}");
-    cluster.publish(new ClusterAccounts.Cluster(settings, null, null, false, false, "first"));
+    cluster.publish(
+        new ClusterAccounts.Cluster(settings, null, null, false, false, false, "first"));
     var _ = cluster.sync(List.of());
     AuthenticateRequest first = cluster.logins(settings).getFirst();
 
     client.secrets().inNamespace("default").withName("demo-operator").delete();
-    cluster.publish(new ClusterAccounts.Cluster(settings, null, null, false, false, "second"));
+    cluster.publish(
+        new ClusterAccounts.Cluster(settings, null, null, false, false, false, "second"));
     var _ = cluster.sync(List.of());
 
     assertThat(cluster.logins(settings)).hasSize(2).doesNotHaveDuplicates().endsWith(first);
@@ -222,7 +226,7 @@ final class UserStatusesTest {
     apply(1, "24h");
     Instant until = pass().previousExpirationTime();
 
-    // The first is a Job's work, for members without an admin port.
+    // The first is what an opening leaves of a user that was not verified in time.
     for (var backup : List.of(Map.<String, String>of(), Map.of("app", "first", "app~7", "other"))) {
       restore(backup);
 
@@ -231,7 +235,6 @@ final class UserStatusesTest {
     }
   }
 
-  /// The Job was created before the adoption, and the members have no admin port.
   @Test
   void restore_fromBeforeAnAdoption_givesTheForeignPasswordNoOverlap() {
     pass();
@@ -239,30 +242,26 @@ final class UserStatusesTest {
     pass();
 
     restore(Map.of("app", "foreign"));
-    otherRoles.add(Grant.IMPORTED_ROLE + ROLE);
-    decided = true;
+    owners.clear();
     pass();
 
     assertThat(passwords).isEqualTo(Map.of("app", "first", "app~1", "first"));
   }
 
-  /// A Job may keep a user that it does not know of.
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void restore_thatKeptTheUser_endsTheOldPasswordOfEachRotation(boolean isImported) {
+  void restore_endsTheOldPasswordOfEachRotation(boolean isImported) {
     rotateTwice();
 
     restore(Map.of("app", "revoked"));
     if (isImported) {
-      otherRoles.add(Grant.IMPORTED_ROLE + ROLE);
+      owners.clear();
     }
-    decided = true;
     pass();
 
     assertThat(passwords).isEqualTo(Map.of("app", "first", "app~1", "first", "app~2", "first"));
   }
 
-  /// Upstream etcd does not tell whether the restored user has a password.
   @Test
   void restore_fromBeforeAnAdoption_deletesAForeignRotationBeforeTheTakeOver() {
     rotateTwice();
@@ -288,42 +287,8 @@ final class UserStatusesTest {
     }
   }
 
-  @Test
-  void restore_fromBeforeAnAdoption_revokesAUserWhoseTenantIsNotInForce() {
-    var user = new StoreUser();
-    user.getMetadata().setName("app");
-    user.getMetadata().setNamespace("a");
-    user.setSpec(
-        Defaults.apply(
-            Map.of("clusterRef", Map.of("name", "demo", "namespace", "default")),
-            StoreUserSpec.class));
-    user = client.resource(user).create();
-    user.setStatus(
-        new StoreUserStatus(null, null, "a/app", null, null, null, null, null, null, null));
-    user = client.resource(user).updateStatus();
-    for (String role : List.of("kvorum:user:a/app", "kvorum:tenant:a:/a/")) {
-      otherRoles.addAll(List.of(role, Grant.IMPORTED_ROLE + role));
-    }
-    restore(Map.of("a/app", "revoked"));
-
-    assertThat(reconciler.pass(user, List.of())).isTrue();
-
-    List<StoreUser> reported = List.of(client.resource(user).get());
-    var users =
-        new AuthRules.Users(
-            Set.of("a/app"),
-            UserRules.declared(reported.stream().filter(UserRules::hadUser)),
-            Set.of(),
-            Set.of(),
-            AuthRules.MAX_WAIT_FOR_USERS);
-    ObservedAccounts seen = cluster.session().orElseThrow().observe(_ -> true, Instant.now());
-    assertThat(((AccountStep.Update) AuthRules.next(seen, Map.of(), users)).changes())
-        .contains(AccountRules.deleteUser("a/app"));
-    assertThat(AuthRules.recreatable(null, reported)).contains("a/app");
-  }
-
   @ParameterizedTest
-  @EnumSource(names = {"NOT_ALLOWED", "CLUSTER_NOT_FOUND"})
+  @EnumSource(names = {"INVALID_TENANT", "CLUSTER_NOT_FOUND"})
   void readmission_revivesOnlyTheRotationsThatStillWorked(Reason absence) {
     pass();
     apply(1, "24h");
@@ -414,33 +379,22 @@ final class UserStatusesTest {
   }
 
   @Test
-  void job_dropsOnlyUsersThatTheOperatorCanCreateAgain() {
-    var auth = Demo.settings("auth: {rootPasswordSecretRef: {name: given}}").spec().auth();
-    assertThat(AuthRules.recreatable(null, List.of(app().get()))).isEqualTo("kvorum-backup");
-
-    pass();
-
-    assertThat(AuthRules.recreatable(auth, List.of(app().get())))
-        .isEqualTo("kvorum-backup,root,app");
-  }
-
-  @Test
   void undeclaredUsers_ofRestoredData_areNamedInAWarningAndAnEvent() {
     passwords.putAll(Map.of("app~1", "own", "old~2", "revoked", "root", "revoked"));
+    owners.put(ROLE, "uid");
+
+    assertThat(news()).noneMatch(each -> each.reason() == Reason.UNDECLARED_USERS);
+    isRestored = true;
+    assertThat(news()).anyMatch(each -> each.message().endsWith("these 2: old~2, root"));
+  }
+
+  private List<Finding> news() {
     attach(InstantSource.fixed(Instant.EPOCH));
     var _ = cluster.sync(List.of(app().get()));
     cluster.close();
-    var restored =
-        new DataOrigin(new RestoreRecord("demo-1", "", null, null), null, null, null, false);
-
-    assertThat(news(DataOrigin.NONE)).noneMatch(each -> each.reason() == Reason.UNDECLARED_USERS);
-    assertThat(news(restored)).anyMatch(each -> each.message().endsWith("these 2: old~2, root"));
-  }
-
-  private List<Finding> news(DataOrigin origin) {
     var observed =
         Demo.observed(
-            ClusterRecord.NONE.with(origin),
+            ClusterRecord.NONE,
             List.of(),
             new ReadResult.Known<>(List.of()),
             CertificateState.NONE);
@@ -456,26 +410,21 @@ final class UserStatusesTest {
   }
 
   @Test
-  void certificateOfAPredecessor_isReported_untilItHasExpired() {
-    Instant created = Instant.parse(app().get().getMetadata().getCreationTimestamp());
-    Instant end = created.plus(Duration.ofDays(90)).truncatedTo(ChronoUnit.SECONDS);
-    String etcd = "engine: Etcd, version: v3.6.18, " + Demo.CLIENT_TLS;
-
-    assertThat(reported(Demo.CLIENT_TLS, created)).doesNotContain("certificate");
-    assertThat(reported(etcd, created)).contains("for app, that works too until " + end);
-    assertThat(reported(etcd, end.plusSeconds(1))).doesNotContain("certificate");
-    assertThat(reported("", created)).doesNotContain("certificate");
+  void certificateOfAPredecessor_isReported_ifAnotherCaHasIssuedIt() {
+    assertThat(reported("tls: {client: {source: Secret, secretName: own}}"))
+        .contains("for app, that works too until it expires");
+    assertThat(reported(Demo.CLIENT_TLS)).doesNotContain("certificate");
+    assertThat(reported("")).doesNotContain("certificate");
   }
 
-  private String reported(String spec, Instant now) {
+  private String reported(String spec) {
     var store = StoredAccounts.of(AccountsResponse.getDefaultInstance());
     var usable = new ObservedCredentials.Usable("app", null, true, true, Instant.EPOCH);
-    new UserStatuses(client, app().get(), now)
+    new UserStatuses(client, app().get(), Instant.now())
         .report(
             new AccountStep.Report(null, true),
             ObservedAccounts.of(Demo.settings(spec), store, false),
-            new ObservedCredentials(usable, null, List.of()),
-            Instant.EPOCH);
+            new ObservedCredentials(usable, null, List.of()));
     return String.valueOf(app().get().getStatus().conditions());
   }
 
@@ -516,35 +465,6 @@ final class UserStatusesTest {
     assertThat(passwords).containsOnlyKeys("app~1");
   }
 
-  /// The object was replaced before the cluster's loop saw its absence. An empty password is none.
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void recreatedObject_onUpstreamEtcd_getsItsOwnKindOfCredentials(boolean hasPassword) {
-    passwords.put("app", hasPassword ? "" : "revoked");
-    if (!hasPassword) {
-      apply(Map.of("type", "Certificate"));
-    }
-    StoreUser user = app().get();
-    var settings = Demo.settings("engine: Etcd, version: v3.6.18, " + Demo.CLIENT_TLS);
-    ClusterAccounts.Session session = cluster.session().orElseThrow();
-    Instant now = Instant.now();
-    UserCredentials secret = cluster.read(Demo.settings(""), UserSecret.of(user, "", now));
-    AccountStep step;
-    int steps = 0;
-    do {
-      StoredAccounts store = session.calls().read(session.leader(), now);
-      step =
-          new UserRules(ObservedAccounts.of(settings, store, false), user)
-              .next(List.of(), secret.observe(session.calls(), session.leader(), store), now);
-      if (step instanceof AccountStep.Update update) {
-        session.calls().perform(session.leader(), update);
-      }
-    } while (++steps < (hasPassword ? 3 : 4));
-
-    assertThat(step).isInstanceOf(AccountStep.WriteSecret.class);
-    assertThat(passwords).isEqualTo(Map.of("app", hasPassword ? "first" : ""));
-  }
-
   private void recreate(int rotation) {
     app().delete();
     apply(Map.of("rotation", rotation));
@@ -560,7 +480,8 @@ final class UserStatusesTest {
 
   private void publish(String id) {
     var leader = new MemberEndpoint("127.0.0.1", member.getPort(), "demo-1", null);
-    cluster.publish(new ClusterAccounts.Cluster(Demo.settings(""), id, leader, false, true, ""));
+    cluster.publish(
+        new ClusterAccounts.Cluster(Demo.settings(""), id, leader, false, true, isRestored, ""));
   }
 
   private Resource<StoreUser> app() {
@@ -601,7 +522,13 @@ final class UserStatusesTest {
     user.getMetadata().setResourceVersion(null);
     user.setSpec(
         Defaults.apply(
-            Map.of("clusterRef", Map.of("name", "demo"), "credentials", credentials),
+            Map.of(
+                "clusterRef",
+                Map.of("name", "demo"),
+                "credentials",
+                credentials,
+                "existingUser",
+                "Adopt"),
             StoreUserSpec.class));
     client.resource(user).createOr(NonDeletingOperation::update);
   }
@@ -631,6 +558,7 @@ final class UserStatusesTest {
     public void accounts(AccountsRequest request, StreamObserver<AccountsResponse> answer) {
       var accounts = AccountsResponse.newBuilder().setEnabled(true).setDecided(decided);
       accounts.addRolesBuilder().setName(ROLE);
+      owners.forEach((role, owner) -> accounts.addRolesBuilder().setName(role).setOwner(owner));
       otherRoles.forEach(role -> accounts.addRolesBuilder().setName(role));
       for (String name : passwords.keySet()) {
         List<String> roles =
@@ -638,6 +566,12 @@ final class UserStatusesTest {
         accounts.addUsersBuilder().setName(name).addAllRoles(roles);
       }
       reply(answer, accounts.build());
+    }
+
+    @Override
+    public void setOwner(SetOwnerRequest request, StreamObserver<SetOwnerResponse> answer) {
+      owners.put(request.getRole(), request.getOwner());
+      reply(answer, SetOwnerResponse.getDefaultInstance());
     }
   }
 

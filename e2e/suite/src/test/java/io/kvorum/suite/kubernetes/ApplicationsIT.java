@@ -68,7 +68,7 @@ final class ApplicationsIT {
           "auth: {tenants: [{namespace: red, prefix: /red/, quotaBytes: 1Mi}]}");
       red.apply("StoreUser", "apiserver", user);
       blue.apply("StoreUser", "apiserver", user);
-      new BackupFixture(blue).awaitReason("storeusers/apiserver", "NotAllowed");
+      new BackupFixture(blue).awaitReason("storeusers/apiserver", "InvalidTenant");
       trial.awaitEndpoint("planes");
       String address = kubernetes.service("planes");
       kubernetes.patch(
@@ -105,7 +105,7 @@ final class ApplicationsIT {
         assertThat(second.program.errors()).doesNotContain("permission denied");
 
         kubernetes.patch("planes", "{\"auth\": {\"tenants\": null}}");
-        new BackupFixture(red).awaitReason("storeusers/apiserver", "NotAllowed");
+        new BackupFixture(red).awaitReason("storeusers/apiserver", "InvalidTenant");
         assertThat(hostile.get("/red/0")).isEqualTo("etcdserver: permission denied");
       }
     }

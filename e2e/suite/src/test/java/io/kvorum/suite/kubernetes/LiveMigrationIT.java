@@ -163,6 +163,11 @@ final class LiveMigrationIT {
               Kubernetes.mustSucceed(
                   BackupFixture.etcdctl(trial.awaitEndpoint("new"), "user list")))
           .contains("app");
+      kubernetes.apply("StoreUser", "heir", "clusterRef: {name: new}, username: app");
+      assertThat(trial.awaitReason("storeusers/heir", "InvalidUser")).contains("Adopt");
+      kubernetes.apply(
+          "StoreUser", "heir", "clusterRef: {name: new}, username: app, existingUser: Adopt");
+      trial.awaitReason("storeusers/heir", "AsExpected");
     }
   }
 

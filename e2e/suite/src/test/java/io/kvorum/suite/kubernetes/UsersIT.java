@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.node.proto.etcd.AuthGrpc;
-import io.kvorum.node.proto.etcd.AuthRoleDeleteRequest;
 import io.kvorum.node.proto.etcd.AuthUserChangePasswordRequest;
 import io.kvorum.node.proto.etcd.AuthUserDeleteRequest;
+import io.kvorum.node.proto.etcd.AuthUserRevokeRoleRequest;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Program;
@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -94,15 +95,15 @@ final class UsersIT {
     }
   }
 
-  /// The soak has all six.
+  /// The soak has all five.
   static Stream<Arguments> setUps() {
     return Stream.of(
             Arguments.of("Kvorum", "None", "Password"),
-                Arguments.of("Etcd", "Required", "Certificate"),
+            Arguments.of("Etcd", "Required", "Password"),
             Arguments.of("Kvorum", "Optional", "Password"),
-                Arguments.of("Kvorum", "Required", "Certificate"),
-            Arguments.of("Etcd", "None", "Password"), Arguments.of("Etcd", "Required", "Password"))
-        .limit(Integer.getInteger("suite.users.setups", Effort.choose(2, 6)));
+            Arguments.of("Kvorum", "Required", "Certificate"),
+            Arguments.of("Etcd", "None", "Password"))
+        .limit(Integer.getInteger("suite.users.setups", Effort.choose(2, 5)));
   }
 
   @ParameterizedTest
@@ -118,12 +119,18 @@ final class UsersIT {
             .formatted(clientAuth.equals("None") ? "None" : "Operator", clientAuth));
     applyUser(
         "safe", "app", "permissions: [{prefix: /app/}], credentials: {type: %s}".formatted(type));
-    Map<String, String> secret = UserClient.awaitSecret(kubernetes, "app");
     kubernetes.awaitCondition("safe", "Ready", "");
+    if (isEtcd) {
+      assertThat(trial.awaitReason("storeusers/app", "InvalidUser")).contains("engine Kvorum");
+    }
+    Map<String, String> secret =
+        isEtcd
+            ? UserClient.secret(kubernetes, "safe-root")
+            : UserClient.awaitSecret(kubernetes, "app");
     try (var app = client("safe", secret);
         var root = client("safe", UserClient.secret(kubernetes, "safe-root"))) {
       awaitAnswer("OK", () -> app.put("/app/kept", "value"));
-      assertThat(app.put("/other", "value")).isEqualTo(DENIED);
+      assertThat(app.put("/other", "value")).isEqualTo(isEtcd ? "OK" : DENIED);
       // Root tries to lock the operator out.
       assertThat(
               root.call(
@@ -273,7 +280,7 @@ final class UsersIT {
         var root = client("late", UserClient.secret(kubernetes, "late-root"))) {
       assertThat(app.put("/app/key", "value")).isEqualTo("OK");
       applyUser("late", "twin", "username: app");
-      assertThat(trial.awaitReason("storeusers/twin", "UserExists")).contains("StoreUser app");
+      assertThat(trial.awaitReason("storeusers/twin", "InvalidUser")).contains("StoreUser app");
       kubernetes.kubectl("delete", "kvu", "twin");
 
       for (String user : List.of("app", "root")) {
@@ -292,8 +299,11 @@ final class UsersIT {
           "OK",
           () ->
               root.call(
-                  AuthGrpc.getRoleDeleteMethod(),
-                  AuthRoleDeleteRequest.newBuilder().setRole("kvorum:user:app").build(),
+                  AuthGrpc.getUserRevokeRoleMethod(),
+                  AuthUserRevokeRoleRequest.newBuilder()
+                      .setName("app")
+                      .setRole("kvorum:user:app")
+                      .build(),
                   _ -> "OK"));
       awaitAnswer("OK", () -> app.put("/app/key", "value"));
 
@@ -319,12 +329,16 @@ final class UsersIT {
     applyPassword("chart", "first");
     String spec = engine.equals("Etcd") ? ETCD : "engine: Kvorum";
     trial.applyCluster("back", spec, "auth: {rootPasswordSecretRef: {name: chart}}");
-    List.of("kept", "gone")
-        .forEach(name -> applyUser("back", name, "permissions: [{prefix: /app/}]"));
-    Map<String, String> kept = UserClient.awaitSecret(kubernetes, "kept");
-    Map<String, String> gone = UserClient.awaitSecret(kubernetes, "gone");
     kubernetes.awaitCondition("back", "Ready", "");
     Map<String, String> oldRoot = UserClient.secret(kubernetes, "back-root");
+    List.of("kept", "gone")
+        .forEach(name -> applyUser("back", name, "permissions: [{prefix: /app/}]"));
+    // Upstream etcd has only root.
+    var newRoot = new HashMap<>(oldRoot);
+    newRoot.put("password", "second");
+    boolean isEtcd = engine.equals("Etcd");
+    Map<String, String> kept = isEtcd ? newRoot : UserClient.awaitSecret(kubernetes, "kept");
+    Map<String, String> gone = isEtcd ? oldRoot : UserClient.awaitSecret(kubernetes, "gone");
     kubernetes.apply(
         "StoreBackup",
         "before",

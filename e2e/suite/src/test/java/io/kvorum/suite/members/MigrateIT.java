@@ -217,7 +217,6 @@ final class MigrateIT {
     assertThat(cluster.succeed("role", "get", "reader"))
         .isEqualTo("Role reader\nKV Read:\n\t[app/, app0) (prefix app/)\nKV Write:\n");
     assertThat(cluster.succeed("user", "get", "alice")).isEqualTo("User: alice\nRoles: reader\n");
-    cluster.succeed("role", "get", "kvorum:imported:kvorum:user:alice");
     assertThat(cluster.succeed("role", "list")).isEqualTo("kvorum:user:alice\nreader\nroot\n");
     cluster.succeed("auth", "enable");
     cluster.succeed("put", "app/k", "v", "--user=root:secret");

@@ -2,15 +2,20 @@ package io.kvorum.node.etcdformat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.node.core.kv.auth.AuthRole;
 import io.kvorum.node.core.kv.auth.User;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Permission;
 import io.kvorum.node.proto.auth.UserAddOptions;
+import java.util.List;
 
 /// How etcd writes users and roles: the name, and the `authpb` message.
 public final class AccountRows {
+
+  /// Kvorum's own field of a role. etcd skips it.
+  private static final int ROLE_OWNER = 1000;
 
   private AccountRows() {}
 
@@ -39,6 +44,13 @@ public final class AccountRows {
               .setKey(UnsafeByteOperations.unsafeWrap(permission.key().array()))
               .setRangeEnd(UnsafeByteOperations.unsafeWrap(permission.rangeEnd().array())));
     }
+    if (!role.owner().isEmpty()) {
+      var owner =
+          UnknownFieldSet.Field.newBuilder()
+              .addLengthDelimited(ByteString.copyFromUtf8(role.owner()));
+      value.setUnknownFields(
+          UnknownFieldSet.newBuilder().addField(ROLE_OWNER, owner.build()).build());
+    }
     return value.build().toByteArray();
   }
 
@@ -60,9 +72,13 @@ public final class AccountRows {
   static AuthRole role(byte[] value) {
     try {
       var role = io.kvorum.node.proto.auth.Role.parseFrom(value);
+      List<ByteString> owner =
+          role.getUnknownFields().getField(ROLE_OWNER).getLengthDelimitedList();
       return new AuthRole(
           name(role.getName()),
-          role.getKeyPermissionList().stream().map(AccountRows::permission).toList());
+          role.getKeyPermissionList().stream().map(AccountRows::permission).toList(),
+          null,
+          owner.isEmpty() ? "" : owner.getLast().toStringUtf8());
     } catch (InvalidProtocolBufferException e) {
       throw new DamagedBackupException("cannot parse a role: " + e.getMessage());
     }

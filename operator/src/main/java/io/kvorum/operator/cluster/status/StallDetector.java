@@ -60,7 +60,7 @@ final class StallDetector {
             cluster
                 .unfinished()
                 .filter(found ->
-                    !Set.of(Reason.CONFIGURING_AUTH, Reason.CATCHING_UP).contains(found.reason())))
+                    !Set.of(Reason.PROGRESSING, Reason.CATCHING_UP).contains(found.reason())))
         .or(() ->
             expandingVolume(this::isOverdue).filter(_ -> hasLasted(ConditionType.READY, "True")));
   }

@@ -36,7 +36,7 @@ final class Warnings {
             ignoredBootstrap(cluster),
             unusedVolumes(cluster),
             keptVolumes(cluster),
-            Optional.ofNullable(cluster.result().undeclared()).filter(_ -> wasRestored(cluster)),
+            Optional.ofNullable(cluster.result().undeclared()),
             SuspensionRules.rejection(settings.desired(), cluster.observed())
                 .map(why ->
                     new Finding(Reason.SUSPENSION_REJECTED, "spec.suspendedMembers: " + why)),
@@ -55,13 +55,6 @@ final class Warnings {
                 .map(why -> new Finding(Reason.RESTORED_WITH_WARNING, why)))
         .flatMap(Optional::stream)
         .toList();
-  }
-
-  private static boolean wasRestored(ClusterHealth cluster) {
-    return cluster
-        .clusterRecord()
-        .origin()
-        .hasRestoredUsers(cluster.settings().importFrom() != null);
   }
 
   private static Optional<Finding> otherCluster(ClusterHealth cluster) {

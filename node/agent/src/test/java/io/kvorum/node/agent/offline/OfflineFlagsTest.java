@@ -33,9 +33,8 @@ final class OfflineFlagsTest {
             "bump-revision=5",
             "mark-compacted=true",
             "bump-from=7",
-            "declared-users=x,y",
             "operator-password-file=secret");
-    var accounts = new OperatorAccounts(false, List.of("x", "y"), Path.of("secret"));
+    var accounts = new OperatorAccounts(Path.of("secret"));
     assertThat(request)
         .isEqualTo(
             new RestoreRequest(
@@ -52,7 +51,6 @@ final class OfflineFlagsTest {
     assertThat(restore("fence=false").fences()).isFalse();
     assertThat(restore("if-missing=true").ifMissing()).isTrue();
     assertThat(restore("skip-hash-check=true").options().skipHashCheck()).isTrue();
-    assertThat(restore("drop-managed-users=true").options().accounts().dropsManaged()).isTrue();
   }
 
   @Test

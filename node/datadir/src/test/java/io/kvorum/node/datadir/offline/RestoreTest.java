@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.core.kv.apply.Compaction;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.auth.AuthRole;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
@@ -269,7 +270,7 @@ final class RestoreTest {
             new AuthCommand.GrantRole("root", "root"),
             new AuthCommand.UserAdd("by-hand", "old", false),
             new AuthCommand.UserAdd("a/app~1", "old", false),
-            new AuthCommand.RoleAdd("kvorum:user:a/app"),
+            new AuthCommand.SetOwner("kvorum:user:a/app", "uid"),
             new AuthCommand.RoleAdd(TENANT.role()),
             new AuthCommand.GrantRole("a/app~1", TENANT.role()),
             TENANT,
@@ -338,104 +339,31 @@ final class RestoreTest {
   }
 
   @Test
-  void accounts_thatWereAdoptedLater_orAreManaged_areDropped_butNotRootOrTheOperator() {
-    for (String name : List.of("kvorum-operator", "other")) {
-      history.add(new AuthCommand.UserAdd(name, "old", false));
-    }
-    List.of("user:root", "user:kvorum-operator")
-        .forEach(role -> history.add(new AuthCommand.RoleAdd("kvorum:" + role)));
+  void owner_isKeptByABackup_andClearedByAnImport() {
     addTenant();
 
-    withRestored(
-        newRestore().dropManaged().declared("by-hand"),
-        kv -> {
-          assertThat(accounts(kv).users())
-              .map(each -> each.name())
-              .containsExactly("kvorum-operator", "other", "root");
-        });
+    withRestored(newRestore(), kv -> assertThat(owners(kv)).containsExactly("", "uid"));
+    withRestored(newRestore().standbyOf(1), kv -> assertThat(owners(kv)).containsExactly("", ""));
+  }
+
+  private static List<String> owners(KvStateMachine kv) {
+    return accounts(kv).roles().stream().map(AuthRole::owner).toList();
   }
 
   @Test
-  void accounts_ofAnImport_leaveRootToTheOperator_ifItWasAdoptedLater() throws IOException {
-    String mark = "kvorum:imported:kvorum:user:root";
-    history.add(new AuthCommand.RoleAdd(mark));
-    addTenant();
-
-    withRestored(
-        newRestore().declared("root"),
-        kv -> {
-          assertThat(accounts(kv).user("root")).as("enabling needs root").isPresent();
-        });
-    withRestored(
-        newRestore()
-            .declared("root")
-            .password(Files.writeString(directory.resolve("password"), "new")),
-        kv -> assertThat(accounts(kv).user("root").orElseThrow().passwordHash()).startsWith("$2"));
-  }
-
-  /// The StoreUser may have a certificate by now, and nothing else would end the old password.
-  @Test
-  void accounts_thatAreDeclared_areDropped_alsoWhileAuthenticationIsDisabled() {
+  void operatorsPassword_replacesThoseOfTheBuiltInUsers_andNoOther() throws IOException {
+    history.add(new AuthCommand.UserAdd("kvorum-backup", "old", false));
     addTenant();
     history.add(new Command.OnBehalf(Identity.CLUSTER, new AuthCommand.Disable()));
-
-    withRestored(
-        newRestore().declared("a/app"),
-        kv -> {
-          assertThat(accounts(kv).enabled()).isFalse();
-          assertThat(accounts(kv).user("a/app~1")).isEmpty();
-        });
-  }
-
-  /// A rotation would give the restored password an overlap.
-  @Test
-  void accounts_thatAreManaged_areDropped_alsoWhileAuthenticationIsDisabled() {
-    addTenant();
-    history.add(new Command.OnBehalf(Identity.CLUSTER, new AuthCommand.Disable()));
-
-    withRestored(
-        newRestore().dropManaged(), kv -> assertThat(accounts(kv).user("a/app~1")).isEmpty());
-  }
-
-  @Test
-  void accounts_thatLookLikeARotationOfRoot_stay() throws IOException {
-    history.add(new AuthCommand.UserAdd("root~1", "old", false));
-    addTenant();
 
     withRestored(
         newRestore().password(Files.writeString(directory.resolve("password"), "new")),
-        kv -> assertThat(accounts(kv).user("root~1")).isPresent());
-  }
-
-  @Test
-  void accounts_ofAReimport_areThoseOfTheSource() {
-    addTenant();
-
-    withRestored(
-        newRestore().standbyOf(1).dropManaged().declared("by-hand"),
-        kv -> {
-          assertThat(accounts(kv).user("by-hand")).isPresent();
-          assertThat(accounts(kv).user("a/app~1")).isPresent();
-        });
-  }
-
-  @Test
-  void accounts_ofAnOperator_areDropped_ifItGivesItsPassword() throws IOException {
-    addTenant();
-    history.add(new Command.OnBehalf(Identity.CLUSTER, new AuthCommand.Disable()));
-
-    withRestored(
-        newRestore()
-            .dropManaged()
-            .password(Files.writeString(directory.resolve("password"), "new")),
         kv -> {
           assertThat(accounts(kv).enabled()).isTrue();
           assertThat(accounts(kv).users())
-              .map(each -> each.name())
-              .as("etcd's health check needs root")
-              .containsExactly("by-hand", "kvorum-operator", "root");
-          assertThat(accounts(kv).user("root").orElseThrow().passwordHash()).startsWith("$2");
-          assertThat(accounts(kv).roles()).isEmpty();
+              .map(each -> each.name() + " " + each.passwordHash().substring(0, 2))
+              .containsExactly(
+                  "a/app~1 ol", "by-hand ol", "kvorum-backup $2", "kvorum-operator $2", "root $2");
         });
   }
 

@@ -5,7 +5,6 @@ import io.kvorum.node.datadir.DataDirectory;
 import io.kvorum.node.datadir.RestoredMember;
 import io.kvorum.node.datadir.offline.RestoreRequest.Origin;
 import java.nio.file.Path;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// A restore with default settings, which a test changes before it runs it.
@@ -18,8 +17,6 @@ public final class TestRestore {
   private long bump;
   private long compact;
   private boolean ifMissing;
-  private boolean dropsManaged;
-  private List<String> declared = List.of();
   private @Nullable Path passwordFile;
 
   public TestRestore(Path backup, Path data) {
@@ -63,16 +60,6 @@ public final class TestRestore {
     return this;
   }
 
-  TestRestore dropManaged() {
-    dropsManaged = true;
-    return this;
-  }
-
-  TestRestore declared(String user) {
-    declared = List.of(user);
-    return this;
-  }
-
   TestRestore password(Path file) {
     passwordFile = file;
     return this;
@@ -84,7 +71,7 @@ public final class TestRestore {
 
   RestoreRequest request() {
     String url = RestoredMember.DEFAULT_URL;
-    var accounts = new OperatorAccounts(dropsManaged, declared, passwordFile);
+    var accounts = new OperatorAccounts(passwordFile);
     return new RestoreRequest(
         new Restore.Options(data, log, false, bump, 0, compact, accounts),
         RestoredMember.of("default", "default=" + url, token, Url.parseList(url)),

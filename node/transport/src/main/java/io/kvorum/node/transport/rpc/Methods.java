@@ -142,6 +142,7 @@ public final class Methods {
         Update                ROOT     no   COUNT    CLEAR
       kvorum.Tenancy
         Accounts              ROOT     no   REPEAT   FORWARD
+        SetOwner              ROOT     no   COUNT    CLEAR
         SetTenant             ROOT     no   COUNT    CLEAR
       grpc.health.v1.Health
         Check                 ANYONE   yes  COUNT    FORWARD

@@ -40,6 +40,7 @@ public final class AccountChanges {
               ? new Result.Changed(edit().disabled())
               : UNCHANGED;
       case AuthCommand.SetTenant(String role, Tenant tenant) -> setTenant(role, tenant);
+      case AuthCommand.SetOwner(String role, String owner) -> setOwner(role, owner);
       case AuthCommand.Authenticate authenticate -> authenticate(authenticate);
       case AuthCommand.UserAdd add -> add(add);
       case AuthCommand.UserDelete(String name) -> deleteUser(name);
@@ -198,6 +199,15 @@ public final class AccountChanges {
             .anyMatch(other -> !other.equals(role.tenant()) && other.overlaps(tenant));
     return overlaps || tenant.prefix().isEmpty() || tenant.quotaBytes() < 0
         ? rejected(AuthRejection.INVALID_MANAGEMENT)
-        : new Result.Changed(edit().put(new AuthRole(name, role.permissions(), tenant)).done());
+        : new Result.Changed(
+            edit().put(new AuthRole(name, role.permissions(), tenant, role.owner())).done());
+  }
+
+  private Result setOwner(String name, String owner) {
+    if (name.isEmpty()) {
+      return rejected(AuthRejection.ROLE_EMPTY);
+    }
+    AuthRole role = accounts.role(name).orElse(new AuthRole(name, List.of()));
+    return new Result.Changed(edit().put(role.withOwner(owner)).done());
   }
 }

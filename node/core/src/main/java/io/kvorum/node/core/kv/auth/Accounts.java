@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -210,6 +211,8 @@ public final class Accounts {
               .flatMap(role -> role.permissions().stream())
               .noneMatch(held -> held.isOn(granted.key(), granted.rangeEnd()));
       case AuthCommand.SetTenant(_, Tenant tenant) -> !tenants.containsKey(tenant.prefix());
+      case AuthCommand.SetOwner(String name, String owner) ->
+          role(name).filter(role -> role.owner().length() >= owner.length()).isEmpty();
       case Command _ -> false;
     };
   }
@@ -217,9 +220,12 @@ public final class Accounts {
   /// Whether a command adds a user or role, other than a user's rotation or the role of a tenant's
   /// prefix.
   public static boolean addsAccount(Command command) {
-    return (command instanceof AuthCommand.UserAdd user && !user.name().contains("~"))
-        || (command instanceof AuthCommand.RoleAdd(String role)
-            && !role.startsWith(OperatorRoles.TENANT));
+    return switch (command) {
+      case AuthCommand.UserAdd user -> !user.name().contains("~");
+      case AuthCommand.RoleAdd(String role) -> !role.startsWith(OperatorRoles.TENANT);
+      case AuthCommand.SetOwner(String role, _) -> !role.startsWith(OperatorRoles.TENANT);
+      case Command _ -> false;
+    };
   }
 
   /// Their approximate memory.
@@ -239,6 +245,7 @@ public final class Accounts {
 
   private static long bytes(AuthRole role) {
     long bytes = bytes(role.name()) + (role.tenant() == null ? 0 : role.tenant().prefix().length());
+    bytes += 2L * role.owner().length();
     for (Permission permission : role.permissions()) {
       bytes += ITEM_BYTES + permission.key().length() + permission.rangeEnd().length();
     }
@@ -326,8 +333,9 @@ public final class Accounts {
     }
   }
 
-  /// Replaces all users and roles with those that the commands add. A user whose password stays
-  /// keeps its tokens. The commands are not checked: they describe what another store holds.
+  /// Replaces all users and roles with those that the commands add, without owners. A user whose
+  /// password stays keeps its tokens. The commands are not checked: they describe what another
+  /// store holds.
   public Accounts replace(
       KvStore.Batch batch, boolean enabled, long revision, List<AuthCommand> commands) {
     // A restored source repeats revisions, and a new password must still end the old tokens.
@@ -363,7 +371,6 @@ public final class Accounts {
         edit.put(new AuthRole(name, permissionsOf.getOrDefault(name, List.of())));
       }
     }
-    OperatorRoles.marks(edit.roles.values(), enabled).forEach(edit::put);
     return edit.with(next);
   }
 
@@ -374,7 +381,8 @@ public final class Accounts {
 
   /// Writes them into a store that has none.
   ///
-  /// @param isCurrent true for a standby, whose source keeps them up to date
+  /// @param isCurrent true for a standby, whose source keeps them up to date. They lose their
+  ///   owners
   public static void copy(KvStore.Batch batch, Copy from, boolean isCurrent) {
     long revision = from.revision();
     for (User user : from.users()) {
@@ -383,12 +391,11 @@ public final class Accounts {
           Rows.meta('u', Bytes.utf8(user.name()).array()),
           encode(user.changedAt(revision)));
     }
-    var roles = new ArrayList<>(from.roles());
-    if (isCurrent) {
-      roles.addAll(OperatorRoles.marks(from.roles(), from.enabled()));
-    }
-    for (AuthRole role : roles) {
-      batch.put(Space.META, Rows.meta('o', Bytes.utf8(role.name()).array()), encode(role));
+    for (AuthRole role : from.roles()) {
+      batch.put(
+          Space.META,
+          Rows.meta('o', Bytes.utf8(role.name()).array()),
+          encode(isCurrent ? role.withOwner("") : role));
     }
     batch.put(
         Space.META,
@@ -467,8 +474,10 @@ public final class Accounts {
     for (Permission permission : role.permissions()) {
       writer.constant(permission.type()).bytes(permission.key()).bytes(permission.rangeEnd());
     }
-    if (role.tenant() != null) {
-      writer.bytes(role.tenant().prefix()).i64(role.tenant().quotaBytes());
+    // Only an operator's roles have these. No tenant has an empty prefix.
+    if (role.tenant() != null || !role.owner().isEmpty()) {
+      Tenant tenant = Objects.requireNonNullElse(role.tenant(), new Tenant(Bytes.EMPTY, 0));
+      writer.bytes(tenant.prefix()).i64(tenant.quotaBytes()).text(role.owner());
     }
     return writer.toArray();
   }
@@ -479,9 +488,13 @@ public final class Accounts {
     for (int left = reader.count(); left > 0; left--) {
       permissions.add(new Permission(reader.constant(TYPES), reader.bytes(), reader.bytes()));
     }
-    Tenant tenant = reader.remaining() > 0 ? new Tenant(reader.bytes(), reader.i64()) : null;
+    if (reader.remaining() == 0) {
+      return new AuthRole(name, permissions);
+    }
+    var tenant = new Tenant(reader.bytes(), reader.i64());
+    String owner = reader.text();
     reader.end();
-    return new AuthRole(name, permissions, tenant);
+    return new AuthRole(name, permissions, tenant.prefix().isEmpty() ? null : tenant, owner);
   }
 
   private static ByteReader checked(byte[] row) {

@@ -10,14 +10,21 @@ import org.jspecify.annotations.Nullable;
 /// A named set of permissions, sorted by key and then by the order of granting.
 ///
 /// @param tenant null unless its users are a tenant
-public record AuthRole(String name, List<Permission> permissions, @Nullable Tenant tenant) {
+/// @param owner who manages the role and its users; empty if nobody does. The store only records
+///   it. Backups keep it, and imports clear it
+public record AuthRole(
+    String name, List<Permission> permissions, @Nullable Tenant tenant, String owner) {
 
   public AuthRole {
     permissions = List.copyOf(permissions);
   }
 
   public AuthRole(String name, List<Permission> permissions) {
-    this(name, permissions, null);
+    this(name, permissions, null, "");
+  }
+
+  public AuthRole withOwner(String newOwner) {
+    return new AuthRole(name, permissions, tenant, newOwner);
   }
 
   /// Adds the permission, or replaces the one on the same range.
@@ -26,7 +33,7 @@ public record AuthRole(String name, List<Permission> permissions, @Nullable Tena
     for (int i = 0; i < changed.size(); i++) {
       if (changed.get(i).isOn(granted.key(), granted.rangeEnd())) {
         changed.set(i, granted);
-        return new AuthRole(name, changed, tenant);
+        return new AuthRole(name, changed, tenant, owner);
       }
     }
     int at = 0;
@@ -34,7 +41,7 @@ public record AuthRole(String name, List<Permission> permissions, @Nullable Tena
       at++;
     }
     changed.add(at, granted);
-    return new AuthRole(name, changed, tenant);
+    return new AuthRole(name, changed, tenant, owner);
   }
 
   /// Removes the permission on exactly this range.
@@ -42,6 +49,7 @@ public record AuthRole(String name, List<Permission> permissions, @Nullable Tena
     return new AuthRole(
         name,
         permissions.stream().filter(permission -> !permission.isOn(key, rangeEnd)).toList(),
-        tenant);
+        tenant,
+        owner);
   }
 }

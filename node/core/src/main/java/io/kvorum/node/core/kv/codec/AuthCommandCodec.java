@@ -31,6 +31,8 @@ final class AuthCommandCodec {
           writer.constant(Kind.REVOKE_ROLE).text(user).text(role);
       case AuthCommand.SetTenant(String role, Tenant(Bytes prefix, long quotaBytes)) ->
           writer.constant(Kind.SET_TENANT).text(role).bytes(prefix).i64(quotaBytes);
+      case AuthCommand.SetOwner(String role, String owner) ->
+          writer.constant(Kind.SET_OWNER).text(role).text(owner);
       case AuthCommand.RoleAdd(String name) -> writer.constant(Kind.ROLE_ADD).text(name);
       case AuthCommand.RoleDelete(String name) -> writer.constant(Kind.ROLE_DELETE).text(name);
       case AuthCommand.GrantPermission(String role, Permission permission) ->
@@ -58,6 +60,7 @@ final class AuthCommandCodec {
       case REVOKE_ROLE -> new AuthCommand.RevokeRole(reader.text(), reader.text());
       case SET_TENANT ->
           new AuthCommand.SetTenant(reader.text(), new Tenant(reader.bytes(), reader.i64()));
+      case SET_OWNER -> new AuthCommand.SetOwner(reader.text(), reader.text());
       case ROLE_ADD -> new AuthCommand.RoleAdd(reader.text());
       case ROLE_DELETE -> new AuthCommand.RoleDelete(reader.text());
       case GRANT_PERMISSION ->

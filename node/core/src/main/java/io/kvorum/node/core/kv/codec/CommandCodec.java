@@ -88,7 +88,8 @@ public final class CommandCodec {
     PLACE_HOLD,
     RELEASE_HOLD,
     SET_TENANT,
-    UPDATE_STANDBY
+    UPDATE_STANDBY,
+    SET_OWNER
   }
 
   private static final Kind[] KINDS = Kind.values();
@@ -248,7 +249,8 @@ public final class CommandCodec {
           ROLE_DELETE,
           GRANT_PERMISSION,
           REVOKE_PERMISSION,
-          SET_TENANT ->
+          SET_TENANT,
+          SET_OWNER ->
           AuthCommandCodec.read(reader, kind);
       case V2_SET,
           V2_CREATE,

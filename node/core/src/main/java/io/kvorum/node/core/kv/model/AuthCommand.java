@@ -30,4 +30,7 @@ public sealed interface AuthCommand extends Command {
   record RevokePermission(String role, Bytes key, Bytes rangeEnd) implements AuthCommand {}
 
   record SetTenant(String role, Tenant tenant) implements AuthCommand {}
+
+  /// Adds the role if it is missing, so that no crash leaves a new one without its owner.
+  record SetOwner(String role, String owner) implements AuthCommand {}
 }

@@ -104,6 +104,7 @@ final class CommandCodecTest {
           new StandbyCommand(3, new StandbyCommand.SetAccounts(true, 4, PART)),
           new StandbyCommand(3, new StandbyCommand.SetLeases(List.of(new Lease(7, 60, 0)))),
           new AuthCommand.SetTenant("r", new Tenant(Bytes.utf8("p"), 300)),
+          new AuthCommand.SetOwner("r", "o"),
           new Command.OnBehalf(new Identity("u", 3, true), new Command.Compact(300)));
 
   /// Each target once, and each result.

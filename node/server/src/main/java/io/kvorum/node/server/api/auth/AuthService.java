@@ -6,7 +6,6 @@ import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.auth.AuthRole;
-import io.kvorum.node.core.kv.auth.OperatorRoles;
 import io.kvorum.node.core.kv.auth.User;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
@@ -339,11 +338,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
             (accounts, header) ->
                 AuthRoleListResponse.newBuilder()
                     .setHeader(header)
-                    .addAllRoles(
-                        accounts.roles().stream()
-                            .filter(OperatorRoles::isListed)
-                            .map(AuthRole::name)
-                            .toList())
+                    .addAllRoles(accounts.roles().stream().map(AuthRole::name).toList())
                     .build())
         .start();
   }

@@ -17,6 +17,8 @@ import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.proto.tenancy.AccountsRequest;
 import io.kvorum.node.proto.tenancy.AccountsResponse;
 import io.kvorum.node.proto.tenancy.ListedRole;
+import io.kvorum.node.proto.tenancy.SetOwnerRequest;
+import io.kvorum.node.proto.tenancy.SetOwnerResponse;
 import io.kvorum.node.proto.tenancy.SetTenantRequest;
 import io.kvorum.node.proto.tenancy.SetTenantResponse;
 import io.kvorum.node.proto.tenancy.TenancyGrpc;
@@ -80,7 +82,8 @@ public final class TenancyService extends TenancyGrpc.TenancyImplBase {
           .setPasswordRevision(user.changedAt());
     }
     for (AuthRole role : accounts.roles()) {
-      ListedRole.Builder listed = response.addRolesBuilder().setName(role.name());
+      ListedRole.Builder listed =
+          response.addRolesBuilder().setName(role.name()).setOwner(role.owner());
       role.permissions()
           .forEach(permission -> listed.addPermissions(AuthService.written(permission)));
       Tenant tenant = role.tenant();
@@ -108,6 +111,18 @@ public final class TenancyService extends TenancyGrpc.TenancyImplBase {
           @Override
           protected void succeeded(Answer answer) {
             respond(SetTenantResponse.getDefaultInstance());
+          }
+        });
+  }
+
+  @Override
+  public void setOwner(SetOwnerRequest request, StreamObserver<SetOwnerResponse> client) {
+    admission.propose(
+        new AuthCommand.SetOwner(request.getRole(), request.getOwner()),
+        new UnaryCall<>(backend, client) {
+          @Override
+          protected void succeeded(Answer answer) {
+            respond(SetOwnerResponse.getDefaultInstance());
           }
         });
   }

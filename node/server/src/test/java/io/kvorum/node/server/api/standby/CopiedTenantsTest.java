@@ -5,18 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.auth.Accounts;
-import io.kvorum.node.core.kv.auth.AuthRole;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.model.Lease;
-import io.kvorum.node.core.kv.model.Permission;
 import io.kvorum.node.core.kv.model.Standby;
 import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.kv.model.Tenant;
-import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.datadir.StandbyRecords;
 import java.util.ArrayList;
 import java.util.List;
@@ -142,49 +139,5 @@ final class CopiedTenantsTest {
 
   private void append(KeyValue change) {
     update(new StandbyCommand.Append(new StandbyCommand.Part(0, List.of(change), List.of())));
-  }
-
-  @Test
-  void copiedAccounts_areMarkedAtTheOpening() {
-    cutOver();
-    assertThat(store.view.accounts().roles())
-        .map(AuthRole::name)
-        .contains("kvorum:imported:kvorum:tenant:a", "kvorum:imported:kvorum:user:root");
-  }
-
-  /// The source was imported too, and has suspended this permission.
-  @Test
-  void markOfTheSource_keepsItsPermissions() {
-    String mark = "kvorum:imported:kvorum:user:a/app";
-    var suspended = new Permission(Permission.Type.READ, KEY, Bytes.EMPTY);
-    List<AuthCommand> accounts =
-        List.of(
-            new AuthCommand.RoleAdd("kvorum:user:a/app"),
-            new AuthCommand.RoleAdd(mark),
-            new AuthCommand.GrantPermission(mark, suspended));
-    store = store.copy(StandbyRecords.following(0), 1);
-
-    update(
-        new StandbyCommand.SetAccounts(true, 9, new StandbyCommand.Part(0, List.of(), accounts)));
-
-    assertThat(store.view.accounts().role(mark).orElseThrow().permissions())
-        .containsExactly(suspended);
-  }
-
-  @Test
-  void accountsOfASnapshot_areMarkedOnlyInAStandby() {
-    assertThat(restored(false)).containsExactly("kvorum:user:app");
-    assertThat(restored(true))
-        .containsExactly("kvorum:imported:kvorum:user:app", "kvorum:user:app");
-  }
-
-  private static List<String> restored(boolean isStandby) {
-    var rows = new MemoryStore();
-    KvStore.Batch batch = rows.newBatch();
-    var role = new AuthRole("kvorum:user:app", List.of());
-    Accounts.copy(batch, new Accounts.Copy(false, 2, List.of(), List.of(role)), isStandby);
-    rows.write(batch);
-    return new SimulatedStore(rows, () -> 0, 1)
-        .view.accounts().roles().stream().map(AuthRole::name).toList();
   }
 }

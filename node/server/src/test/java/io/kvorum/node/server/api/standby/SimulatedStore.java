@@ -11,7 +11,6 @@ import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.auth.AuthRole;
-import io.kvorum.node.core.kv.auth.OperatorRoles;
 import io.kvorum.node.core.kv.auth.User;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Bytes;
@@ -203,7 +202,7 @@ final class SimulatedStore {
       for (User user : accounts.users()) {
         all.addUsersBuilder().mergeFrom(AccountRows.value(user));
       }
-      for (AuthRole role : accounts.roles().stream().filter(OperatorRoles::isListed).toList()) {
+      for (AuthRole role : accounts.roles()) {
         all.addRolesBuilder().mergeFrom(AccountRows.value(role));
       }
     } catch (InvalidProtocolBufferException e) {
