@@ -68,8 +68,9 @@ spec:
                     type: boolean
                   rootPasswordSecretRef:
                     description: 'Where root''s password comes from. Changing the
-                      Secret changes the password. Default: it is generated. Either
-                      way it is in the Secret NAME-root.'
+                      Secret changes the password. Default: it is generated, unless
+                      the store has a root that the operator does not manage. The
+                      Secret NAME-root has a managed password.'
                     properties:
                       key:
                         default: password
@@ -87,7 +88,7 @@ spec:
                     type: object
                   tenants:
                     description: Other namespaces that may have StoreUsers of this
-                      cluster.
+                      cluster. They need the engine Kvorum and peer TLS.
                     items:
                       properties:
                         namespace:
@@ -106,8 +107,7 @@ spec:
                           - type: integer
                           - type: string
                           description: 'Its users'' writes are rejected when the keys
-                            under the prefix take this much. It needs the engine Kvorum.
-                            Default: no limit.'
+                            under the prefix take this much. Default: no limit.'
                           minimum: 1.0
                           pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
                           x-kubernetes-int-or-string: true

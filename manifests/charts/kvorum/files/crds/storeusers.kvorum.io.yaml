@@ -51,7 +51,8 @@ spec:
             description: Desired state of the user.
             properties:
               clusterRef:
-                description: The StoreCluster. It cannot be changed.
+                description: The StoreCluster. It needs the engine Kvorum and peer
+                  TLS. It cannot be changed.
                 properties:
                   name:
                     description: Name of the StoreCluster.
@@ -105,9 +106,9 @@ spec:
                     description: Raise it to get new credentials. They have a user
                       of their own, named USERNAME~ROTATION, so that the old ones
                       can go on working. To revoke the old ones at once, also set
-                      overlap to 0s. With upstream etcd or another CA, a certificate
-                      is valid for any later StoreUser with the same username and
-                      rotation, so never use a rotation again.
+                      overlap to 0s. With another CA, a certificate is valid for any
+                      later StoreUser with the same username and rotation, so never
+                      use a rotation again.
                     format: int32
                     maximum: 9.9999999E7
                     minimum: 0.0
@@ -134,7 +135,8 @@ spec:
               existingUser:
                 default: Reject
                 description: What to do if the store has a user of this name that
-                  the operator did not make. Adopt replaces its password and roles.
+                  the operator does not manage, such as an imported one. Adopt replaces
+                  its password and roles, and deletes its other rotations.
                 enum:
                 - Reject
                 - Adopt
@@ -277,12 +279,6 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
-              importedCertificateRoles:
-                description: Roles that keep imported certificates valid.
-                items:
-                  type: string
-                type: array
-                x-kubernetes-list-type: atomic
               keys:
                 description: Number of keys under a tenant's prefix.
                 format: int64

@@ -2,6 +2,9 @@ package io.kvorum.suite.members;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.proto.tenancy.SetOwnerRequest;
+import io.kvorum.node.proto.tenancy.TenancyGrpc;
+import io.kvorum.suite.history.StoreClient;
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
@@ -149,12 +152,17 @@ final class BackupIT {
     }
   }
 
+  /// The role has an owner, which is a field that etcd does not know.
   private static void setUpUsers(MemberCluster cluster) {
+    try (var client = new StoreClient(cluster.member(0).endpoint())) {
+      var _ =
+          TenancyGrpc.newBlockingStub(client.channel())
+              .setOwner(SetOwnerRequest.newBuilder().setRole("reader").setOwner("uid").build());
+    }
     for (String line :
         List.of(
             "user add root:secret",
             "user grant-role root root",
-            "role add reader",
             "role grant-permission reader read app/ app0",
             "user add alice:wonder",
             "user grant-role alice reader",
