@@ -248,6 +248,29 @@ public final class ClusterSimulation {
             desired.dataLossAcknowledgedFor());
   }
 
+  void pause(boolean paused) {
+    desired =
+        new DesiredState(
+            desired.naming(),
+            desired.replicas(),
+            desired.maxLearners(),
+            paused,
+            desired.peerScheme(),
+            desired.templates(),
+            desired.volumeBytes(),
+            desired.quota(),
+            desired.retention(),
+            desired.existingVolumes(),
+            desired.maintenanceWindows(),
+            desired.failurePolicy(),
+            desired.restore(),
+            desired.runsEtcd(),
+            desired.podSettings(),
+            desired.clientTls(),
+            desired.suspendedMembers(),
+            desired.dataLossAcknowledgedFor());
+  }
+
   /// Sets `spec.bootstrap.restore`, or removes it if the source is null.
   void restoreFrom(@Nullable String source) {
     recoveries.mustRestore = true;

@@ -111,7 +111,7 @@ final class FakeBackups {
       case 1 -> cluster.skew = Duration.ofDays(random.nextInt(-400, 400));
       case 2 -> oldVolumes = cluster.data;
       case 3 -> putBackVolumes(random.nextBoolean());
-      case 4 -> memory = Optional.empty();
+      case 4 -> loseState();
       case 5 -> cluster.supersedeForks();
       case 6 -> copies.add(cluster.adopt(cluster.data));
       case 7 -> {
@@ -139,6 +139,20 @@ final class FakeBackups {
     }
   }
 
+  boolean makesDeltas() {
+    return settings.wantsDeltas() && !world.desired.runsEtcd();
+  }
+
+  void loseState() {
+    memory = Optional.empty();
+  }
+
+  /// The StoreCluster and its schedule are deleted and applied again, on the same volumes.
+  void applyAgain() {
+    oldVolumes = cluster.data;
+    putBackVolumes(true);
+  }
+
   /// Puts an old copy of the volumes back, under new objects or under the same.
   void putBackVolumes(boolean appliedAgain) {
     if (appliedAgain) {
@@ -160,7 +174,9 @@ final class FakeBackups {
       cluster.replace(
           recovery != null && recovery.inPlace() ? bucket.oldest(cluster) : cluster.data);
     } else if (!world.recoveries.restoredFrom.isEmpty()) {
+      String site = cluster.site;
       cluster = bucket.restore();
+      cluster.site = site;
     }
     oldVolumes = cluster.data;
     seenId = world.clusterId();

@@ -41,6 +41,7 @@ final class FakeBucket {
   enum Bug {
     DRILL_SUCCEEDS,
     SITE_IS_IGNORED,
+    EACH_CLUSTER_IS_A_SITE,
     STALE_VOLUMES_CONTINUE
   }
 
@@ -179,7 +180,9 @@ final class FakeBucket {
     var writer =
         new ArchiveWriter(
             cluster.uid,
-            bugs.contains(Bug.SITE_IS_IGNORED) ? "any" : cluster.site,
+            bugs.contains(Bug.SITE_IS_IGNORED)
+                ? "any"
+                : bugs.contains(Bug.EACH_CLUSTER_IS_A_SITE) ? cluster.uid : cluster.site,
             ArchiveWriter.Purpose.UNSTATED,
             cluster.ancestors,
             cluster.superseded,

@@ -249,6 +249,7 @@ final class FakeRecovery {
     pod.node = kubernetes.bestNode(pod, volume);
     pod.mounted = true;
     pod.running = filled.containsKey(volume) || volume.identity != null;
+    pod.readyAt = world.now;
     volume.node = pod.node;
   }
 

@@ -28,6 +28,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -264,12 +265,18 @@ final class StatusChecker {
                 world.desired.replicas(),
                 world.desired.runsEtcd() ? "Etcd" : "Kvorum",
                 Math.min(world.desired.volumeBytes(), FakeKubernetes.VOLUME_BYTES),
+                world.desired.existingVolumes().text(),
                 world.desired.quota().bytes(),
                 world.desired.failurePolicy().replaceAfter().toSeconds(),
-                world.desired.peerScheme() == Scheme.HTTPS ? "Operator" : "None"),
+                world.desired.peerScheme() == Scheme.HTTPS ? "Operator" : "None",
+                world.desired.paused(),
+                new TreeSet<>(world.desired.suspendedMembers()),
+                world.desired.restore() == null
+                    ? ""
+                    : ", bootstrap: {restore: {destination: {s3: {bucket: safe}}}}"),
             fields ->
                 Demo.settings(
-                    "replicas: %d, engine: %s, storage: {size: %d}, config: {quotaBackendBytes: %d}, failurePolicy: {replaceAfter: %ds}, tls: {peer: {source: %s}}"
+                    "replicas: %d, engine: %s, storage: {size: %d, existingVolumes: %s}, config: {quotaBackendBytes: %d}, failurePolicy: {replaceAfter: %ds}, tls: {peer: {source: %s}}, paused: %s, suspendedMembers: %s%s"
                         .formatted(fields.toArray())));
     // The world's templates are mere names.
     DesiredState.Templates named = world.desired.templates();

@@ -1,5 +1,6 @@
 package io.kvorum.operator.cluster;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.fail;
 
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/// Seeded runs of the [World], and the former bugs that it finds when they are planted again.
+/// Seeded runs of the [World] and the [OrdinaryWorld], and the bugs that they must find.
 final class WorldTest {
   private static final int SEEDS_FOR_A_BUG = 3_000;
 
@@ -25,6 +26,20 @@ final class WorldTest {
   void everyWorld_keepsItsInvariants() {
     Seeds.forEach(
         Effort.choose(60, 1_000), random -> new World(random, PlannerSimulationTest::sound).run());
+  }
+
+  @Test
+  void ordinaryWorlds_needNoPerson() {
+    Seeds.forEach(
+        Effort.choose(20, 200),
+        random -> new OrdinaryWorld(random, PlannerSimulationTest::sound).run());
+  }
+
+  @Test
+  void falseFork_isFoundInAnOrdinaryWorld() {
+    var world = new OrdinaryWorld(new SplittableRandom(1), PlannerSimulationTest::sound);
+    world.bucket.plant(FakeBucket.Bug.EACH_CLUSTER_IS_A_SITE);
+    assertThatThrownBy(world::run).hasMessageContaining("the schedule says Forked");
   }
 
   @Test

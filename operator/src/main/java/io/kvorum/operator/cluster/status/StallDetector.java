@@ -101,7 +101,9 @@ final class StallDetector {
   private Optional<Finding> volumesOfAnother() {
     boolean undecided =
         switch (settings.desired().existingVolumes()) {
-          case WAIT -> !observed.existingVolumes().isEmpty();
+          // Members that still run are adopted without a decision.
+          case WAIT ->
+              !observed.existingVolumes().isEmpty() && !observed.leftovers().earlier().members();
           case ADOPT -> observed.leftovers().earlier().areSeveral();
           case IGNORE -> new Situation(settings.desired(), observed).hasVolumesWithoutRecord();
         };

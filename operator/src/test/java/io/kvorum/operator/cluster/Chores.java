@@ -1,0 +1,392 @@
+package io.kvorum.operator.cluster;
+
+import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.Defaults;
+import io.kvorum.crds.OperationType;
+import io.kvorum.crds.StorageSpec;
+import io.kvorum.crds.StoreBackupSchedule;
+import io.kvorum.crds.StoreUser;
+import io.kvorum.crds.StoreUserSpec;
+import io.kvorum.operator.Demo;
+import io.kvorum.operator.model.DesiredState;
+import io.kvorum.operator.model.MaintenanceWindow;
+import io.kvorum.operator.model.Scheme;
+import java.time.DayOfWeek;
+import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+
+/// The tasks that `docs/run` describes, as people do them to an [OrdinaryWorld]. A task waits for
+/// the cluster only where the manual or its command does. Add one here when the manual gets one.
+final class Chores {
+  private static final List<String> USERS = List.of("default/app", "a/one", "b/one");
+
+  /// @param name begins with the page that describes it
+  private record Chore(String name, Runnable work) {}
+
+  private final RandomGenerator random;
+  private final OrdinaryWorld world;
+  private final Map<String, Integer> rotations = new HashMap<>();
+  private int serial = 1;
+
+  /// A standby takes these too.
+  private final List<Chore> memberEdits =
+      List.of(
+          new Chore("membership: scale", this::scale),
+          new Chore("upgrades: a new version, or other Pod settings", this::upgrade),
+          new Chore("upgrades: roll back", this::rollBack),
+          new Chore("sizing: grow the volumes", this::growVolumes));
+
+  /// A commit may bring these at any time, also while the cluster is paused or stopped.
+  private final List<Chore> edits =
+      concat(
+          memberEdits,
+          new Chore("tls: encrypt between members", this::encryptPeers),
+          new Chore("tls: get a new CA", () -> sim().certificates.deleteAuthority()),
+          new Chore("space: raise the quota", this::raiseQuota),
+          new Chore("sizing: another storage class", this::changeStorageClass),
+          new Chore("data: another retention policy", this::changeRetention),
+          new Chore("users: declare, edit or rotate a user", this::applyUser),
+          new Chore("users: change a password", this::changePassword),
+          new Chore("users: delete a user", this::deleteUser),
+          new Chore("users: add or remove a tenant", this::editTenants),
+          new Chore("backups: edit the schedule", this::editSchedule));
+
+  private final List<Chore> all =
+      concat(
+          edits,
+          new Chore("membership: replace a member", () -> operate(OperationType.REPLACE_MEMBER)),
+          new Chore("kubectl: move the leader", () -> operate(OperationType.MOVE_LEADER)),
+          new Chore("maintenance: drain a node", this::drain),
+          new Chore("maintenance: delete a Pod", this::deletePod),
+          new Chore("maintenance: edit outside a window", this::editOutsideWindow),
+          new Chore("maintenance: pause", this::pause),
+          new Chore("maintenance: stop the cluster", this::hibernate),
+          new Chore("upgrades: upgrade the operator", this::restartOperator),
+          new Chore("data: delete a claim", this::deleteClaim),
+          new Chore("data: delete the cluster and apply it again", this::applyAgain),
+          new Chore("data: a backup tool drops the statuses", () -> sim().wipeStatuses()),
+          new Chore("backups: one backup now", this::backUpNow),
+          new Chore("restore: in place", this::restoreInPlace),
+          new Chore("restore: from the manifests in Git", this::restoreFromGit),
+          new Chore("restore: recover from one volume", this::recoverQuorum),
+          new Chore("failures: a node is lost", this::loseNode),
+          new Chore("backups: delete the schedule and apply it again", this::applyScheduleAgain),
+          new Chore("restore: suspend a member", this::suspend),
+          new Chore("drills: with production's manifests", this::drill));
+
+  Chores(RandomGenerator random, OrdinaryWorld world) {
+    this.random = random;
+    this.world = world;
+  }
+
+  private static List<Chore> concat(List<Chore> first, Chore... more) {
+    return Stream.concat(first.stream(), Stream.of(more)).toList();
+  }
+
+  void doAny() {
+    doOneOf(all);
+  }
+
+  void editMembers() {
+    doOneOf(memberEdits);
+  }
+
+  /// Applications write between any two tasks.
+  private void doOneOf(List<Chore> chores) {
+    if (world.serves() && random.nextBoolean()) {
+      world.backups.write();
+    }
+    Chore chore = pick(chores);
+    world.note(chore.name());
+    chore.work().run();
+  }
+
+  private void maybeEdit() {
+    if (random.nextBoolean()) {
+      doOneOf(edits);
+    }
+  }
+
+  private ClusterSimulation sim() {
+    return world.sim;
+  }
+
+  private <T> T pick(List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+
+  // ---- members
+
+  private void scale() {
+    sim().scale(random.nextInt(1, 6));
+    world.note("to " + sim().desired.replicas());
+  }
+
+  private void upgrade() {
+    newTemplate(sim().desired.peerScheme());
+  }
+
+  private void encryptPeers() {
+    newTemplate(Scheme.HTTPS);
+  }
+
+  private void newTemplate(Scheme scheme) {
+    serial++;
+    sim().use(scheme, new DesiredState.Templates("t" + serial, "t" + serial + "s"));
+  }
+
+  private void rollBack() {
+    DesiredState before = sim().desired;
+    upgrade();
+    world.runPasses(random.nextInt(40));
+    sim().use(before.peerScheme(), before.templates());
+  }
+
+  private void growVolumes() {
+    sim().grow(sim().desired.volumeBytes() + FakeKubernetes.VOLUME_BYTES / 10);
+  }
+
+  private void changeStorageClass() {
+    sim().kubernetes.volumes.values().forEach(volume -> volume.ofFormerClass = true);
+  }
+
+  private void raiseQuota() {
+    sim().limitSpace(2 * FakeSpace.QUOTA_BYTES);
+    upgrade();
+  }
+
+  private void changeRetention() {
+    sim().keepsOnScaleDown = random.nextBoolean();
+    sim().follow(random.nextBoolean(), sim().desired.maintenanceWindows());
+  }
+
+  /// The plugin waits for the operation's end.
+  private void operate(OperationType type) {
+    world.settle();
+    sim().ask(type, pick(sim().members()));
+    world.runUntil(() -> sim().unfinishedRequests().isEmpty());
+  }
+
+  /// The manual says to check this before a drain or a suspension.
+  private void awaitTolerance() {
+    sim().scale(Math.max(3, sim().desired.replicas()));
+    world.settle();
+  }
+
+  private void drain() {
+    awaitTolerance();
+    String member = pick(sim().members());
+    sim().kubernetes.cordoned.add(sim().nodeOf(member));
+    world.runUntil(() -> !sim().kubernetes.pods.containsKey(member) || sim().evict(member));
+    maybeEdit();
+    world.runFor(Duration.ofMinutes(random.nextInt(1, 15)));
+    sim().kubernetes.cordoned.clear();
+  }
+
+  private void loseNode() {
+    awaitTolerance();
+    sim().loseNodeOf(pick(sim().members()));
+    maybeEdit();
+    world.runFor(Duration.ofMinutes(random.nextInt(1, 15)));
+    sim().kubernetes.deadNodes.clear();
+  }
+
+  private void deletePod() {
+    world.settle();
+    FakeKubernetes.Pod pod =
+        Objects.requireNonNull(sim().kubernetes.pods.get(pick(sim().members())));
+    pod.terminating = true;
+    pod.running = false;
+  }
+
+  private void editOutsideWindow() {
+    var opens = LocalTime.ofInstant(sim().now.plus(Duration.ofMinutes(20)), ZoneOffset.UTC);
+    var window =
+        new MaintenanceWindow(
+            Set.of(DayOfWeek.values()), opens, Duration.ofHours(4), ZoneOffset.UTC);
+    sim().follow(true, List.of(window));
+    upgrade();
+    maybeEdit();
+    world.settle();
+    sim().follow(true, List.of());
+  }
+
+  private void pause() {
+    sim().pause(true);
+    maybeEdit();
+    world.runFor(Duration.ofMinutes(random.nextInt(1, 15)));
+    sim().pause(false);
+  }
+
+  private void hibernate() {
+    int replicas = sim().desired.replicas();
+    sim().scale(0);
+    world.runFor(Duration.ofSeconds(random.nextInt(1, 1_200)));
+    maybeEdit();
+    sim().scale(replicas);
+  }
+
+  /// No pass runs meanwhile, and the new one remembers nothing.
+  private void restartOperator() {
+    sim().tick(Duration.ofSeconds(random.nextInt(5, 900)));
+    sim().space.restartOperator();
+  }
+
+  private void suspend() {
+    if (!sim().desired.runsEtcd()) {
+      awaitTolerance();
+      sim().suspend(pick(sim().members()));
+      maybeEdit();
+      world.runFor(Duration.ofMinutes(random.nextInt(1, 15)));
+      sim().resumeAll();
+    }
+  }
+
+  // ---- data
+
+  /// Only its Pod keeps the claim, so nobody may delete that until the member is replaced.
+  private void deleteClaim() {
+    world.settle();
+    Objects.requireNonNull(sim().kubernetes.volumes.get(pick(sim().members()))).terminating = true;
+    maybeEdit();
+    world.settle();
+  }
+
+  private void applyAgain() {
+    sim().follow(true, List.of());
+    world.settle();
+    boolean orphans = random.nextBoolean();
+    world.note(orphans ? "with --cascade=orphan" : "with its members");
+    sim().startOver(orphans);
+    world.backups.applyAgain();
+    // Members that still run are adopted without being named.
+    sim().decide(orphans ? StorageSpec.ExistingVolumes.WAIT : StorageSpec.ExistingVolumes.ADOPT);
+  }
+
+  private void restoreInPlace() {
+    world.settle();
+    sim().askForRestore(sim().clusterId());
+    maybeEdit();
+    world.runUntil(() -> sim().unfinishedRequests().isEmpty());
+  }
+
+  private void recoverQuorum() {
+    awaitTolerance();
+    world.recoverQuorum(pick(sim().members()));
+  }
+
+  private void restoreFromGit() {
+    world.loseEverything();
+  }
+
+  // ---- backups
+
+  private void editSchedule() {
+    world.backups.apply(
+        Serialization.unmarshal(
+            """
+            metadata: {name: nightly, namespace: default, generation: %d}
+            spec: {clusterRef: {name: demo}, destination: {s3: {bucket: safe}}, schedule: '*/%d * * * *',
+                   deltas: {mode: %s}, verification: {mode: Disabled}}
+            """
+                .formatted(++serial, pick(List.of(10, 20)), pick(List.of("Enabled", "Disabled"))),
+            StoreBackupSchedule.class));
+  }
+
+  private void applyScheduleAgain() {
+    if (world.serves() && random.nextBoolean()) {
+      world.note("with whenDeleted: Delete");
+      world.bucket.deleteAll(world.backups.cluster());
+    }
+    world.backups.loseState();
+  }
+
+  private void backUpNow() {
+    world.runUntil(world::serves);
+    save(world.backups.cluster());
+  }
+
+  private void save(FakeBucket.Cluster cluster) {
+    var _ = world.bucket.save(cluster, random.nextBoolean(), sim().now, FakeBucket.NO_CRASH);
+  }
+
+  /// The drill runs beside production for a while, and is then deleted. After one that was not
+  /// declared, the manual asks for two backups.
+  private void drill() {
+    world.settle();
+    FakeBucket.Cluster drill = world.bucket.restore();
+    drill.isDeclaredDrill = random.nextBoolean();
+    world.note(drill.isDeclaredDrill ? "declared" : "undeclared");
+    for (int left = random.nextInt(1, 4); left > 0; left--) {
+      if (random.nextBoolean()) {
+        drill.write();
+      }
+      if (random.nextBoolean()) {
+        world.backups.write();
+      }
+      save(drill);
+      world.runFor(Duration.ofMinutes(random.nextInt(10)));
+    }
+    if (random.nextBoolean()) {
+      world.bucket.deleteAll(drill);
+    }
+    if (!drill.isDeclaredDrill) {
+      backUpNow();
+      backUpNow();
+    }
+  }
+
+  // ---- users
+
+  private void applyUser() {
+    String key = pick(USERS);
+    var user = new StoreUser();
+    user.getMetadata().setNamespace(key.split("/", 2)[0]);
+    user.getMetadata().setName(key.split("/", 2)[1]);
+    var credentials = new HashMap<String, Object>();
+    credentials.put("rotation", rotations.merge(key, random.nextInt(2), Integer::sum));
+    credentials.put("overlap", pick(List.of("0s", "24h")));
+    if (random.nextBoolean()) {
+      putPassword(key);
+      credentials.put(
+          "passwordSecretRef", Map.of("name", user.getMetadata().getName(), "key", "password"));
+    }
+    String prefix = "/%s/%d".formatted(user.getMetadata().getNamespace(), random.nextInt(2));
+    user.setSpec(
+        Defaults.apply(
+            Map.of(
+                "clusterRef", Map.of("name", "demo", "namespace", "default"),
+                "permissions", List.of(Map.of("prefix", prefix)),
+                "credentials", credentials),
+            StoreUserSpec.class));
+    world.users.apply(user);
+  }
+
+  private void changePassword() {
+    putPassword(random.nextBoolean() ? "default/root" : pick(USERS));
+  }
+
+  private void putPassword(String secret) {
+    String[] parts = secret.split("/", 2);
+    world.users.putSecret(parts[0], parts[1], "password", "p" + ++serial);
+  }
+
+  private void deleteUser() {
+    world.users.delete(pick(USERS));
+  }
+
+  private void editTenants() {
+    world.users.apply(
+        Demo.settings(
+            "auth: {rootPasswordSecretRef: {name: root}, tenants: [{namespace: a, prefix: /a/}, {namespace: b, prefix: /b/}%s]}"
+                .formatted(random.nextBoolean() ? "" : ", {namespace: c, prefix: /c/}")));
+  }
+}

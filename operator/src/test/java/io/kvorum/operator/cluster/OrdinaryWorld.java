@@ -1,0 +1,296 @@
+package io.kvorum.operator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.crds.StorageSpec;
+import io.kvorum.crds.StoreOperationSpec.Fence;
+import io.kvorum.operator.model.DesiredState;
+import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.OperationRequest;
+import io.kvorum.operator.model.Plane;
+import io.kvorum.operator.model.RecoveryRecord;
+import io.kvorum.operator.model.Step;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// A cluster with users and a schedule, in which only ordinary things happen. People do the
+/// [Chores] of the manual in any order, and often begin one before the last has ended. Nobody
+/// answers a status.
+///
+/// Invariants, besides those of the parts: the cluster is never `Stalled`, and its schedule never
+/// `Forked`; every StoreOperation succeeds; it comes to rest healthy, with all users ready; and
+/// after a disaster the manifests from Git restore the newest data.
+final class OrdinaryWorld {
+  private static final int MAX_CHORES = 12;
+  private static final int MAX_PASSES = 2_000;
+  private static final Duration AT_REST = Duration.ofSeconds(55);
+
+  /// The schedules make a full backup, or a delta, in this time.
+  private static final Duration FULL_PERIOD = Duration.ofMinutes(22);
+
+  private static final Duration DELTA_PERIOD = Duration.ofMinutes(7);
+
+  private final RandomGenerator random;
+  private final BiFunction<DesiredState, ObservedState, Step> planner;
+  private final List<String> history = new ArrayList<>();
+
+  /// The accounts as they were at each time, for the backups of that time.
+  private final NavigableMap<Instant, FakeUsers.Backup> accounts = new TreeMap<>();
+
+  final FakeBucket bucket = new FakeBucket();
+  final FakeUsers users;
+  ClusterSimulation sim;
+  FakeBackups backups;
+  private StatusChecker status;
+
+  /// Set while the cluster imports from etcd.
+  private @Nullable CutOverSimulation standby;
+
+  /// The cluster ID that last served; empty before any has.
+  private String clusterId = "";
+
+  private Step lastStep = new Step.Done("nothing has happened");
+
+  OrdinaryWorld(RandomGenerator random, BiFunction<DesiredState, ObservedState, Step> planner) {
+    this.random = random;
+    this.planner = planner;
+    standby = random.nextInt(6) == 0 ? new CutOverSimulation() : null;
+    boolean runsEtcd = random.nextInt(4) == 0;
+    sim = standby != null ? standby.world : newCluster(1 + 2 * random.nextInt(3), runsEtcd);
+    // A standby's data does not come from the bucket.
+    sim.recoveries.restoredFrom = "";
+    users = new FakeUsers(sim);
+    backups = new FakeBackups(bucket, sim);
+    status = newStatus();
+    accounts.put(Instant.MIN, users.save());
+  }
+
+  private ClusterSimulation newCluster(int replicas, boolean runsEtcd) {
+    var cluster = new ClusterSimulation(replicas, runsEtcd);
+    cluster.namesPodSettings = true;
+    cluster.limitSpace(FakeSpace.QUOTA_BYTES);
+    cluster.space.writeBytes = 10;
+    cluster.space.clientWrites = true;
+    cluster.kubernetes.nodes = random.nextInt(5, 8);
+    cluster.kubernetes.zones = random.nextBoolean() ? 0 : 3;
+    cluster.kubernetes.volumesMove = random.nextBoolean();
+    cluster.certificates.inUse = true;
+    cluster.certificates.plane = random.nextBoolean() ? Plane.PEER : Plane.CLIENT;
+    return cluster;
+  }
+
+  private StatusChecker newStatus() {
+    var checker = new StatusChecker(sim, observed -> observed);
+    checker.expectNoHelp();
+    return checker;
+  }
+
+  void run() {
+    try {
+      live(new Chores(random, this));
+    } catch (AssertionError e) {
+      throw new AssertionError("after " + history + ": " + e.getMessage(), e);
+    }
+  }
+
+  private void live(Chores chores) {
+    sim.decide(StorageSpec.ExistingVolumes.ADOPT);
+    sim.afterTick = this::follow;
+    note(
+        "%d members of %s"
+            .formatted(sim.desired.replicas(), sim.desired.runsEtcd() ? "etcd" : "Kvorum"));
+    if (standby != null) {
+      migrate(standby, chores);
+    }
+    settle();
+    for (int left = random.nextInt(1, MAX_CHORES + 1); left > 0; left--) {
+      chores.doAny();
+      maybeWait();
+    }
+    loseEverything();
+    if (random.nextBoolean()) {
+      chores.doAny();
+      loseEverything();
+    }
+    users.checkEnd();
+  }
+
+  void note(String event) {
+    history.add(event);
+  }
+
+  private void migrate(CutOverSimulation cutOver, Chores chores) {
+    note("a standby");
+    users.importFromSource();
+    for (int left = random.nextInt(3); left > 0; left--) {
+      chores.editMembers();
+      maybeWait();
+    }
+    settle();
+    note("a cut-over");
+    boolean redirects = random.nextBoolean();
+    assertThat(cutOver.awaitEnd(cutOver.cutOver(Fence.ALARM, redirects))).startsWith("Succeeded");
+    if (!redirects) {
+      note("etcd is stopped by hand");
+      cutOver.sourceRuns = false;
+      runFor(Duration.ofSeconds(10));
+      assertThat(cutOver.awaitEnd(cutOver.cutOver(Fence.NONE, false))).startsWith("Succeeded");
+    }
+    runUntil(cutOver.agents::isEmpty);
+    settle();
+    standby = null;
+  }
+
+  /// The Kubernetes objects and the volumes are lost, after the schedule has had its time. Somebody
+  /// applies the same manifests again.
+  void loseEverything() {
+    settle();
+    if (random.nextBoolean()) {
+      note("a write");
+      backups.write();
+    }
+    runFor(backups.makesDeltas() ? DELTA_PERIOD : FULL_PERIOD);
+    note("a disaster");
+    assertThat(bucket.candidates()).as("the timelines that a restore could take").hasSize(1);
+    FakeBucket.Cluster lost = backups.cluster();
+    ClusterSimulation before = sim;
+    sim = newCluster(before.desired.replicas(), before.desired.runsEtcd());
+    sim.now = before.now;
+    sim.afterTick = this::follow;
+    sim.decide(StorageSpec.ExistingVolumes.ADOPT);
+    sim.restoreFrom("the bucket");
+    bucket.sites.clear();
+    backups = new FakeBackups(bucket, sim);
+    backups.cluster().site = lost.site;
+    status = newStatus();
+    clusterId = "";
+    settle();
+    assertThat(backups.cluster().data.writes())
+        .as("the writes that the manifests from Git restore")
+        .isEqualTo(lost.data.writes());
+  }
+
+  /// All members but one are lost for good. Only here may the status call a person.
+  void recoverQuorum(String survivor) {
+    status = new StatusChecker(sim, observed -> observed);
+    sim.kubernetes.pods.keySet().retainAll(List.of(survivor));
+    sim.kubernetes.volumes.keySet().retainAll(List.of(survivor));
+    sim.tick(Duration.ofSeconds(1));
+    runFor(Duration.ofMinutes(random.nextInt(1, 10)));
+    sim.askForRecovery(survivor, sim.clusterId());
+    runUntil(() -> sim.unfinishedRequests().isEmpty());
+    status = newStatus();
+  }
+
+  /// Sometimes not at all, sometimes for a while, and otherwise until the cluster rests.
+  void maybeWait() {
+    switch (random.nextInt(4)) {
+      case 0 -> {}
+      case 1 -> runPasses(random.nextInt(1, 30));
+      default -> settle();
+    }
+  }
+
+  /// Waits as `kubectl wait --for=condition=Ready` does, and for the users.
+  void settle() {
+    note("rest");
+    pass();
+    runUntil(() ->
+        lastStep instanceof Step.Done
+            && sim.converged()
+            && (!sim.certificates.inUse || sim.certificates.isSettled())
+            && (standby != null || users.settled()));
+    status.requireHealthy();
+    assertThat(sim.kubernetes.requests.values())
+        .as("the StoreOperations")
+        .allMatch(request -> request.progress().phase() == OperationRequest.Phase.SUCCEEDED);
+    assertThat(users.complained).as("a StoreUser or spec.auth has reported a problem").isFalse();
+  }
+
+  void runFor(Duration time) {
+    Instant end = sim.now.plus(time);
+    runUntil(() -> !sim.now.isBefore(end));
+  }
+
+  void runPasses(int count) {
+    note(count + " passes");
+    for (int pass = 0; pass < count; pass++) {
+      pass();
+    }
+  }
+
+  void runUntil(BooleanSupplier done) {
+    for (int pass = 0; !done.getAsBoolean(); pass++) {
+      assertThat(pass).as("the passes until %s", lastStep).isLessThan(MAX_PASSES);
+      pass();
+    }
+  }
+
+  private void pass() {
+    if (standby != null) {
+      standby.round();
+      lastStep = standby.steps.getLast();
+      ObservedState observed = standby.observe().observed();
+      status.verify(observed, planner.apply(sim.desired, observed));
+      return;
+    }
+    ObservedState observed = sim.observe();
+    lastStep = planner.apply(sim.desired, observed);
+    status.verify(observed, lastStep);
+    boolean waits = !perform(lastStep) || lastStep instanceof Step.Wait;
+    sim.tick(
+        lastStep instanceof Step.Done
+            ? AT_REST
+            : waits ? Duration.ofSeconds(random.nextInt(2, 40)) : Duration.ofMillis(100));
+  }
+
+  private boolean perform(Step step) {
+    try {
+      sim.performInTime(step, sim.kubernetes.stateVersion);
+      return true;
+    } catch (FakeStore.Rejected _) {
+      return false;
+    }
+  }
+
+  /// Lets the schedule and the users follow the cluster.
+  private void follow() {
+    backups.step();
+    assertThat(backups.cluster().forks).as("the schedule says Forked").isEmpty();
+    if (!clusterId.equals(sim.clusterId()) && sim.hasQuorum()) {
+      takeOver();
+    }
+    if (!users.settled()) {
+      users.step(sim.now, standby == null && sim.store.leader() != null && !sim.desired.paused());
+      accounts.put(sim.now, users.save());
+    }
+  }
+
+  /// New members have the accounts of their backup, or those of the survivor.
+  private void takeOver() {
+    RecoveryRecord recovery = sim.kubernetes.clusterRecord.origin().committedRecovery();
+    if (clusterId.isEmpty()
+        ? !sim.recoveries.restoredFrom.isEmpty()
+        : recovery != null && recovery.inPlace()) {
+      Instant saved = backups.cluster().data.savedAt();
+      users.restore(Objects.requireNonNull(accounts.floorEntry(saved)).getValue());
+    } else if (!clusterId.isEmpty()) {
+      users.restore(users.save());
+    }
+    clusterId = sim.clusterId();
+  }
+
+  /// Whether clients can write, and a backup can be made.
+  boolean serves() {
+    return sim.hasQuorum() && clusterId.equals(sim.clusterId()) && users.servesClients();
+  }
+}
