@@ -94,7 +94,7 @@ final class OperationRules {
           .orElseGet(() ->
               failed(
                   request,
-                  Reason.NO_OTHER_VOTER,
+                  Reason.MEMBER_NOT_FOUND,
                   "there is no other healthy voter to transfer leadership to"));
     }
     return s.listedMembers().stream()
@@ -113,7 +113,7 @@ final class OperationRules {
     if (listed.entry().learner()) {
       return failed(
           request,
-          Reason.LEARNER,
+          Reason.MEMBER_UNHEALTHY,
           listed.name() + " is still a learner; only a voter can lead or be replaced");
     }
     if (s.isSuspended(listed.member())) {

@@ -233,11 +233,11 @@ public final class FailureDetector {
               "it needs a node that can take its Pod and its volume");
       case IMAGE ->
           needsOwner(
-              Reason.IMAGE_PULL_FAILED,
+              Reason.CANNOT_START,
               "its image cannot be pulled",
               "fix spec.version, spec.image or the pull Secret");
       case CONFIGURATION ->
-          needsOwner(Reason.CONTAINER_CONFIG_ERROR, "its container cannot be created", describe());
+          needsOwner(Reason.CANNOT_START, "its container cannot be created", describe());
       case OUT_OF_MEMORY ->
           new MemberDiagnosis(
               Reason.OUT_OF_MEMORY,
@@ -246,7 +246,7 @@ public final class FailureDetector {
               "raise spec.resources.limits.memory");
       case EVICTED ->
           new MemberDiagnosis(
-              Reason.EVICTED,
+              Reason.POD_MISSING,
               "its Pod was evicted",
               Remedy.NONE,
               "it returns when the operator has created another Pod");
@@ -299,18 +299,18 @@ public final class FailureDetector {
         switch (s.desired().runsEtcd() ? 0 : pod.exitCode().orElse(0)) {
           case 2 ->
               needsOwner(
-                  Reason.INVALID_ARGUMENT,
+                  Reason.INVALID_SPEC,
                   "it does not know one of its flags",
                   "fix spec.config or spec.version");
           case 66, 67 -> ofDamage();
           case 68 ->
               needsOwner(
-                  Reason.INCOMPATIBLE_VERSION,
+                  Reason.INVALID_SPEC,
                   "its version is too old for this cluster",
                   "set spec.version back to the newer version");
           case 69 ->
               needsOwner(
-                  Reason.INVALID_IMAGE,
+                  Reason.INVALID_SPEC,
                   "its image is missing a library",
                   "use a complete image for the node's platform");
           case 71 ->

@@ -287,8 +287,8 @@ final class ObserverTest {
 
   @ParameterizedTest
   @CsvSource({
-    "Warning, ProvisioningFailed, VolumeUnbound, its own words",
-    "Normal, FailedBinding, VolumeUnbound, its own words",
+    "Warning, ProvisioningFailed, CannotStart, its own words",
+    "Normal, FailedBinding, CannotStart, its own words",
     "Normal, WaitForFirstConsumer, Unschedulable, 0/3 nodes"
   })
   void pendingClaim_isTheCause_unlessItWaitsForItsPod(

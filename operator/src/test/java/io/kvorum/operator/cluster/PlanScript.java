@@ -122,7 +122,7 @@ final class PlanScript {
             .map(stall -> "\nStalled %s — %s".formatted(stall.reason().text(), stall.why()))
             .orElse("")
         + SpaceRules.quotaRejection(desired(), members)
-            .map("\nStalled QuotaTooSmall — "::concat)
+            .map("\nStalled InvalidSpec — "::concat)
             .orElse("")
         + SuspensionRules.rejection(desired(), observed())
             .map("\nSuspensionRejected — "::concat)
@@ -286,7 +286,7 @@ final class PlanScript {
             Integer.parseInt(cluster.getOrDefault("lastVoters", "" + voters)),
             desired().replicas() > 0,
             cluster.getOrDefault("proven", "pod"),
-            Stream.ofNullable(cluster.get("canary")).toList(),
+            Optional.ofNullable(cluster.get("canary")).map(List::of).orElse(List.of()),
             Map.of(),
             0));
   }

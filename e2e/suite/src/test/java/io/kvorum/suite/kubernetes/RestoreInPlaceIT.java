@@ -86,7 +86,7 @@ final class RestoreInPlaceIT {
     trial.await(
         "storeclusters/live",
         "the edit is reported",
-        cluster -> cluster.at("/status/warnings").toString().contains("BootstrapIgnored"));
+        cluster -> cluster.at("/status/warnings").toString().contains("InvalidSpec"));
   }
 
   @Test

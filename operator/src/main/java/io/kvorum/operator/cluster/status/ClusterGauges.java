@@ -67,7 +67,9 @@ final class ClusterGauges {
         (cluster, series) ->
             Optional.ofNullable(cluster.status().warnings()).stream()
                 .flatMap(List::stream)
-                .forEach(warning -> series.add(1, warning.reason().text())),
+                .map(warning -> warning.reason().text())
+                .distinct()
+                .forEach(reason -> series.add(1, reason)),
         "reason");
     gauge(
         "kvorum_cluster_condition",

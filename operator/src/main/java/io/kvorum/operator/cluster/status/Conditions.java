@@ -164,7 +164,7 @@ final class Conditions {
     return Optional.of(
         MaintenanceWindow.isOpen(settings.desired().maintenanceWindows(), observed.now())
             ? new Finding(
-                Reason.ROLLOUT_PENDING, pods + " do not match the spec: " + cluster.activity())
+                Reason.PROGRESSING, pods + " do not match the spec: " + cluster.activity())
             : new Finding(
                 Reason.AWAITING_MAINTENANCE_WINDOW,
                 pods + " are waiting for a maintenance window (spec.maintenanceWindows)"));
@@ -200,25 +200,17 @@ final class Conditions {
           ConditionType.RECONCILING,
           true,
           new Finding(
-              reason(operation.type()),
-              operation.target()
+              operation.type() == ChangeType.BOOTSTRAP_CLUSTER
+                  ? Reason.FORMING
+                  : Reason.PROGRESSING,
+              operation.type().text()
+                  + " "
+                  + operation.target()
                   + ": "
                   + operation.reason()
                   + "; current step: "
                   + cluster.activity()));
     }
-  }
-
-  private static Reason reason(ChangeType change) {
-    return switch (change) {
-      case BOOTSTRAP_CLUSTER -> Reason.FORMING;
-      case ADOPT_VOLUMES -> Reason.ADOPTING_VOLUMES;
-      case RECOVER_QUORUM, RESTORE_CLUSTER -> Reason.RESTORING;
-      case ADD_MEMBER -> Reason.ADDING_MEMBER;
-      case REMOVE_MEMBER -> Reason.REMOVING_MEMBER;
-      case REPLACE_MEMBER -> Reason.REPLACING_MEMBER;
-      case UPDATE_MEMBER -> Reason.UPDATING_MEMBER;
-    };
   }
 
   /// True while a quorum responds, once the cluster has been fully formed for the first time.

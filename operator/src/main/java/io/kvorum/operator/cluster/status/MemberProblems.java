@@ -85,7 +85,7 @@ final class MemberProblems {
       return Optional.ofNullable(cluster.details(member).problem())
           .map(words ->
               new Finding(
-                  Reason.CONTAINER_NOT_READY,
+                  Reason.POD_NOT_READY,
                   "%s receives no client traffic: %s; fix that container in spec.podTemplate"
                       .formatted(member.name(), words)));
     }
@@ -157,7 +157,7 @@ final class MemberProblems {
         .flatMap(member ->
             problem(member)
                 .filter(found ->
-                    found.reason() == Reason.CONTAINER_NOT_READY
+                    found.reason() == Reason.POD_NOT_READY
                         || (isBlocked(member)
                             && !cluster.situation().remediation(member).isHelpedByOperator()))
                 .stream())
@@ -181,7 +181,7 @@ final class MemberProblems {
   /// The planner cannot tell a lack of nodes from a lack of volumes.
   Finding finding(ObservedMember member, Reason reason) {
     return new Finding(
-        cluster.details(member).unbound() ? Reason.VOLUME_UNBOUND : reason, message(member));
+        cluster.details(member).unbound() ? Reason.CANNOT_START : reason, message(member));
   }
 
   /// What is wrong now, in Kubernetes' or the member's words too, and what happens next. The last

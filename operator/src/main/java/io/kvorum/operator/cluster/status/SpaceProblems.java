@@ -86,7 +86,7 @@ final class SpaceProblems {
 
   Optional<Finding> quotaTooSmall() {
     return SpaceRules.quotaRejection(desired, members)
-        .map(why -> new Finding(Reason.QUOTA_TOO_SMALL, why));
+        .map(why -> new Finding(Reason.INVALID_SPEC, why));
   }
 
   private Optional<Remedy> remediation() {
@@ -179,7 +179,7 @@ final class SpaceProblems {
         .max(Comparator.comparingLong(member -> diskPercent(member.space())))
         .map(member ->
             new Finding(
-                Reason.DISK_NEARLY_FULL,
+                Reason.LOW_SPACE,
                 "the disk of %s is %d%% full, of %s; raise spec.storage.size, or delete keys and compact"
                     .formatted(
                         member.name(),
@@ -194,7 +194,7 @@ final class SpaceProblems {
         .max(Comparator.comparingLong(this::quotaPercent))
         .map(usage ->
             new Finding(
-                Reason.QUOTA_NEARLY_FULL,
+                Reason.LOW_SPACE,
                 "the data takes %d%% of the quota of %s; %s"
                     .formatted(
                         quotaPercent(usage), ByteSizes.text(usage.quotaBytes()), quotaRemedy())));

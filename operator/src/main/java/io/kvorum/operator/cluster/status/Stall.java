@@ -153,7 +153,7 @@ public record Stall(Reason reason, String why, Optional<ObservedMember> member) 
         .filter(Remediation::needsOwner)
         .map(remediation ->
             new Stall(
-                remediation.isLeftToOwner() ? Reason.MEMBER_DOWN : remediation.diagnosis().reason(),
+                remediation.diagnosis().reason(),
                 remediation.diagnosis().why() + "; " + remediation.next(),
                 Optional.of(remediation.member())))
         .findFirst();
@@ -165,7 +165,7 @@ public record Stall(Reason reason, String why, Optional<ObservedMember> member) 
         ? Optional.empty()
         : Optional.of(
             new Stall(
-                Reason.VOLUME_TOO_SMALL,
+                Reason.INVALID_SPEC,
                 "the data would fill more than a third of a volume of spec.storage.size, so the members keep their volumes; raise the size, or delete data",
                 Optional.empty()));
   }

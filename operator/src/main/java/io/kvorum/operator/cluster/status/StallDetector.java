@@ -74,7 +74,7 @@ final class StallDetector {
                 .filter(_ -> observed.certificates().usable())
                 .map(why ->
                     new Finding(
-                        Reason.POD_REJECTED,
+                        Reason.INVALID_SPEC,
                         "no Pod can be made from this spec, so existing Pods are left unchanged: "
                             + why)))
         .or(() ->

@@ -38,13 +38,12 @@ final class Warnings {
             keptVolumes(cluster),
             Optional.ofNullable(cluster.result().undeclared()),
             SuspensionRules.rejection(settings.desired(), cluster.observed())
-                .map(why ->
-                    new Finding(Reason.SUSPENSION_REJECTED, "spec.suspendedMembers: " + why)),
+                .map(why -> new Finding(Reason.INVALID_SPEC, "spec.suspendedMembers: " + why)),
             zones.stream()
                 .findFirst()
                 .map(_ ->
                     new Finding(
-                        Reason.UNKNOWN_TIME_ZONE,
+                        Reason.INVALID_SPEC,
                         "spec.maintenanceWindows: unknown time zone %s; using UTC"
                             .formatted(String.join(", ", zones)))),
             cluster
@@ -101,7 +100,7 @@ final class Warnings {
     return isIgnored && cluster.clusterRecord().bootstrapped()
         ? Optional.of(
             new Finding(
-                Reason.BOOTSTRAP_IGNORED,
+                Reason.INVALID_SPEC,
                 "spec.bootstrap has no effect on a cluster that exists; use a StoreOperation of type Restore"))
         : Optional.empty();
   }

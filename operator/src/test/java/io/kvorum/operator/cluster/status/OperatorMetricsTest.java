@@ -32,7 +32,7 @@ final class OperatorMetricsTest {
       health: Progressing
       readyReplicas: 2
       votingReplicas: 3
-      warnings: [{reason: UnknownTimeZone}]
+      warnings: [{reason: InvalidSpec}]
       change: {type: AddMember, startTime: "1970-01-01T00:01:00Z"}
       conditions: [{type: Available, status: "True", reason: QuorumAvailable}]
       """;
@@ -85,7 +85,7 @@ final class OperatorMetricsTest {
             "kvorum_cluster_voters{state=\"desired\"} 5.0",
             "kvorum_cluster_voters{state=\"listed\"} 3.0",
             "kvorum_cluster_voters{state=\"ready\"} 2.0",
-            "kvorum_cluster_warning{reason=\"UnknownTimeZone\"} 1.0",
+            "kvorum_cluster_warning{reason=\"InvalidSpec\"} 1.0",
             "kvorum_cluster_zones{} 2.0");
   }
 

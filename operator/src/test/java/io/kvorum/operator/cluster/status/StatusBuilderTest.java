@@ -57,7 +57,7 @@ final class StatusBuilderTest {
 
   @Test
   void degraded_names_learnerWithoutImage() {
-    assertThat(degraded(0, Problem.IMAGE)).startsWith("True ImagePullFailed demo-2 on n: ");
+    assertThat(degraded(0, Problem.IMAGE)).startsWith("True CannotStart demo-2 on n: ");
   }
 
   @Test
@@ -111,7 +111,7 @@ final class StatusBuilderTest {
                 null));
 
     assertThat(condition(ConditionType.RECONCILING, status))
-        .startsWith("True UpdatingMember")
+        .startsWith("True Progressing UpdateMember")
         .endsWith("; 1 of 3 members are updated");
   }
 
