@@ -189,6 +189,8 @@ final class Chores {
     maybeEdit();
     world.runFor(Duration.ofMinutes(random.nextInt(1, 15)));
     sim().kubernetes.cordoned.clear();
+    // The scheduler goes first. Until it has, a Pod with untried settings counts as unschedulable.
+    sim().tick(Duration.ofSeconds(1));
   }
 
   private void loseNode() {
@@ -208,13 +210,14 @@ final class Chores {
   }
 
   private void editOutsideWindow() {
-    var opens = LocalTime.ofInstant(sim().now.plus(Duration.ofMinutes(20)), ZoneOffset.UTC);
+    var opens = LocalTime.ofInstant(sim().now.plus(Duration.ofMinutes(10)), ZoneOffset.UTC);
     var window =
         new MaintenanceWindow(
             Set.of(DayOfWeek.values()), opens, Duration.ofHours(4), ZoneOffset.UTC);
     sim().follow(true, List.of(window));
     upgrade();
     maybeEdit();
+    world.runUntil(() -> MaintenanceWindow.isOpen(List.of(window), sim().now));
     world.settle();
     sim().follow(true, List.of());
   }
