@@ -257,8 +257,10 @@ public final class AuthRules {
     }
     var changes = new ArrayList<AccountRules.Change>();
     if (seen.closed()) {
-      // A new store has no user whose clients could be waiting.
-      if (users.declared().stream()
+      // A new store has no user whose clients could be waiting. Without the admin port no user is
+      // verified, and the members are open meanwhile.
+      if (seen.settings().hasAdminPort()
+          && users.declared().stream()
               .filter(name -> !users.verified().contains(name))
               .anyMatch(name -> store.enabled() || !store.family(name).isEmpty())
           && users.waited().compareTo(MAX_WAIT_FOR_USERS) < 0) {

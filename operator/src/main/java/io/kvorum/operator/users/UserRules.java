@@ -360,8 +360,10 @@ public final class UserRules {
                 .formatted(name));
       }
     }
-    return Optional.of(TOO_MANY)
-        .filter(why -> why.equals(verdict.fault()) && !store.isManaged(name));
+    // An adoption would leave the user's clients only the valid permissions.
+    return Optional.ofNullable(verdict.fault())
+        .filter(_ -> !store.isManaged(name))
+        .filter(why -> why.equals(TOO_MANY) || !store.family(name).isEmpty());
   }
 
   private Optional<Finding> awaitCluster() {

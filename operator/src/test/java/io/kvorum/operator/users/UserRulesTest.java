@@ -539,6 +539,32 @@ final class UserRulesTest {
   }
 
   @Test
+  void adoptionWithAnInvalidPermission_changesNothing() {
+    addImportedTenant("b");
+    addTenant("old", "c");
+    String spec = "auth: {tenants: [{namespace: old, prefix: c}]}";
+    StoreUser user = user("old", "app", "existingUser: Adopt, permissions: [{prefix: typo}]");
+
+    AccountStep step = next(spec, user);
+
+    assertThat(step).isInstanceOf(AccountStep.Report.class);
+    assertThat(rejection(step)).contains("earlier permissions stay");
+  }
+
+  @Test
+  void restoredStoreWithoutTheAdminPort_revokesAtOnce_becauseItIsOpen() {
+    store.setEnabled(true).setDecided(false);
+    addManaged("app");
+    addUsers("app");
+    var users = new AuthRules.Users(Set.of("app"), Set.of(), Set.of(), Set.of(), Duration.ZERO);
+
+    AccountStep step = AuthRules.next(seen(NO_ADMIN_PORT), Map.of(), users);
+
+    assertThat(step).isInstanceOf(AccountStep.Update.class);
+    assertThat(requests(step)).containsExactly("name: \"app\"", "role: \"kvorum:user:app\"", "");
+  }
+
+  @Test
   void restoredStore_opensWithTheUser_thatAStrangerAsksToAdopt() {
     addImportedTenant("b");
 
