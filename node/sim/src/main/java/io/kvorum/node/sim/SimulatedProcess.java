@@ -186,7 +186,8 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
             restored,
             log,
             simulation.randomness.stream(
-                Randomness.Purpose.RAFT, machine.id.value() * 1_000 + number));
+                Randomness.Purpose.RAFT, machine.id.value() * 1_000 + number),
+            (machine.id.value() * 1_000 + number) << Integer.SIZE);
     if (cluster.membership().voters().equals(List.of(machine.id))) {
       raft.campaign();
     }

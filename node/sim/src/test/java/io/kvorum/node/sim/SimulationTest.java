@@ -33,7 +33,7 @@ class SimulationTest {
   void removalThatOnlyALostLogKnew_needsThatLogRepaired() {
     // The steps of one seed, with the timing of another.
     SimulationPlan steps = SimulationPlan.of(940_239_287_155L);
-    var plan = new SimulationPlan(14, steps.faultProfile(), steps.steps());
+    var plan = new SimulationPlan(3, steps.faultProfile(), steps.steps());
     assertThat(Simulation.run(plan, PlantedBug.NONE).repaired())
         .as("the run needs a repair; if it has drifted, try other seeds for the timing")
         .isTrue();

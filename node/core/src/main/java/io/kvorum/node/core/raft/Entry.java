@@ -1,9 +1,9 @@
 package io.kvorum.node.core.raft;
 
+import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
-import java.util.OptionalLong;
 
 /// One entry of the replicated log.
 ///
@@ -11,7 +11,6 @@ import java.util.OptionalLong;
 @SuppressWarnings(
     "ArrayRecordComponent") // equality is by content, below; copies would cost the hot path
 public record Entry(long term, long index, EntryType type, byte[] data) {
-  private static final byte[] NO_DATA = {};
 
   /// The approximate overhead of an entry on disk and on the wire. It counts against byte limits.
   private static final int OVERHEAD_BYTES = 24;
@@ -22,16 +21,9 @@ public record Entry(long term, long index, EntryType type, byte[] data) {
         term, index, EntryType.EMPTY, ByteBuffer.allocate(Long.BYTES).putLong(epochId).array());
   }
 
-  /// A leader's first entry that names no epoch.
-  public static Entry empty(long term, long index) {
-    return new Entry(term, index, EntryType.EMPTY, NO_DATA);
-  }
-
-  /// The ID of the epoch that begins with this entry, if any.
-  public OptionalLong epochId() {
-    return type == EntryType.EMPTY && data.length == Long.BYTES
-        ? OptionalLong.of(ByteBuffer.wrap(data).getLong())
-        : OptionalLong.empty();
+  /// The ID of the epoch that a leader's first entry begins.
+  public long epochId() {
+    return new BigInteger(1, data).longValue();
   }
 
   public LogPosition position() {

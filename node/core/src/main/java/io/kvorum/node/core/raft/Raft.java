@@ -3,7 +3,6 @@ package io.kvorum.node.core.raft;
 import io.kvorum.node.core.invariant.Invariant;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +18,7 @@ public final class Raft {
   final RaftLog log;
   final Outbox outbox = new Outbox();
   private final RandomGenerator random;
+  private final long epochBase;
   private final long restoredTerm;
 
   private long term;
@@ -34,17 +34,22 @@ public final class Raft {
   private long lastReady;
   private List<MemberId> degraded = List.of();
 
-  private OptionalLong epochBase = OptionalLong.empty();
-
   /// The hard state last passed to the log stage.
   private HardState issuedHardState;
 
   /// The leadership last reported in a Ready.
   private Leadership announced;
 
-  public Raft(RaftConfig config, Restored restored, LogView logView, RandomGenerator random) {
+  /// @param epochBase names the epochs that this member leads: a number that no other process has
+  public Raft(
+      RaftConfig config,
+      Restored restored,
+      LogView logView,
+      RandomGenerator random,
+      long epochBase) {
     this.config = config;
     this.random = random;
+    this.epochBase = epochBase;
     log = new RaftLog(config, restored, logView);
     term = Math.max(restored.hardState().term(), log.last().term());
     restoredTerm = term;
@@ -55,18 +60,9 @@ public final class Raft {
     announced = leadership();
   }
 
-  /// Makes this member name the epochs that it leads. Call it before the first tick or campaign.
-  ///
-  /// @param base a random number that no other process has
-  public void nameEpochs(long base) {
-    epochBase = OptionalLong.of(base);
-  }
-
   /// This member's first entry as the leader of the present term.
   Entry firstEntry(long index) {
-    return epochBase.isPresent()
-        ? Entry.first(term, index, epochBase.getAsLong() + term)
-        : Entry.empty(term, index);
+    return Entry.first(term, index, epochBase + term);
   }
 
   /// Advances the clock by one tick. The driver calls it at a steady pace and skips missed ticks,

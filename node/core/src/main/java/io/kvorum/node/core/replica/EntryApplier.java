@@ -118,10 +118,7 @@ public final class EntryApplier {
 
     Committed read(Entry entry) {
       return switch (entry.type()) {
-        case EMPTY ->
-            entry.epochId().isPresent()
-                ? new Committed.EpochEntry(entry.index(), entry.term(), entry.epochId().getAsLong())
-                : with(entry, List.of());
+        case EMPTY -> new Committed.EpochEntry(entry.index(), entry.term(), entry.epochId());
         case COMMAND ->
             isOfMembers(entry.data()) && !maybeFollow(entry.data())
                 ? with(entry, List.of())

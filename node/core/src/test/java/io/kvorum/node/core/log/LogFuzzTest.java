@@ -45,7 +45,7 @@ final class LogFuzzTest extends FuzzTarget {
         log.append(
             List.of(
                 new Entry(i, i, EntryType.COMMAND, "a command".getBytes(UTF_8)),
-                Entry.empty(i, i + 1)),
+                Entry.first(i, i + 1, 0)),
             new HardState(i, new MemberId(2), i));
         log.sync();
       }

@@ -27,7 +27,8 @@ class PaperTest {
         RaftConfig.standard(SELF, ELECTION_TICKS, 1),
         new Restored(disk.hardState(), BOOTSTRAPPED, membership),
         disk,
-        new SplittableRandom(1));
+        new SplittableRandom(1),
+        0);
   }
 
   /// Syncs everything and returns what is sent, first what goes at once.
@@ -83,7 +84,8 @@ class PaperTest {
             RaftConfig.standard(SELF, ELECTION_TICKS, 1),
             new Restored(committed, BOOTSTRAPPED, Membership.of(List.of(SELF), List.of())),
             disk,
-            new SplittableRandom(1));
+            new SplittableRandom(1),
+            0);
     raft.campaign();
     assertThat(raft.canCampaign()).as("the entry might change the membership").isFalse();
     run();
@@ -243,7 +245,8 @@ class PaperTest {
             RaftConfig.standard(SELF, ELECTION_TICKS, 1),
             new Restored(disk.hardState(), installed, raft.status().membership()),
             disk,
-            new SplittableRandom(1));
+            new SplittableRandom(1),
+            0);
     assertThat(step(THIRD, new Message.VoteRequest(4, installed, false)))
         .contains(new Message.VoteReply(4, true));
   }

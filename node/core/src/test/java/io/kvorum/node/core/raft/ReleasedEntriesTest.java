@@ -24,7 +24,8 @@ class ReleasedEntriesTest {
         RaftConfig.standard(SELF, 10, 1),
         new Restored(disk.hardState(), BOOTSTRAPPED, Membership.of(voters, List.of())),
         new Watched(),
-        new SplittableRandom(1));
+        new SplittableRandom(1),
+        0);
   }
 
   /// Counts how often entries are read from the disk.

@@ -130,7 +130,7 @@ final class RestartDuringChangeTest {
       List<Entry> entries =
           List.of(
               new Entry(TERM, CHANGE_INDEX, EntryType.MEMBERSHIP, change.encode()),
-              Entry.empty(TERM, CHANGE_INDEX + 1));
+              Entry.first(TERM, CHANGE_INDEX + 1, 0));
       raft = start(before);
       var append =
           new Message.Append(TERM, BOOTSTRAPPED, entries.subList(0, disk.entries), disk.commit);
@@ -145,7 +145,8 @@ final class RestartDuringChangeTest {
           RaftConfig.standard(id, ELECTION_TICKS, 1),
           new Restored(log.hardState(), BOOTSTRAPPED, membership),
           log,
-          new SplittableRandom(id.value()));
+          new SplittableRandom(id.value()),
+          0);
     }
 
     /// Syncs and applies everything, and returns what is sent.

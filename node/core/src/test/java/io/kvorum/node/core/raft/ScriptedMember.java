@@ -81,7 +81,7 @@ final class ScriptedMember {
 
   private Raft start() {
     return new Raft(
-        config, new Restored(log.hardState(), applied, membership), log, new FixedTimeout(id));
+        config, new Restored(log.hardState(), applied, membership), log, new FixedTimeout(id), 0);
   }
 
   boolean isRunning() {

@@ -164,7 +164,8 @@ final class ReplicaTest {
             RaftConfig.standard(self, ELECTION_TICKS, 1),
             new Restored(restored, LogPosition.ZERO, new Membership(all, List.of())),
             kept,
-            new SplittableRandom(1));
+            new SplittableRandom(1),
+            0);
     if (all.size() == 1) {
       raft.campaign();
     }
@@ -602,7 +603,7 @@ final class ReplicaTest {
   private static PeerMessage append(long term, long index) {
     var previous = new LogPosition(index == 1 ? 0 : term, index - 1);
     return new PeerMessage.Consensus(
-        new Message.Append(term, previous, List.of(Entry.empty(term, index)), index));
+        new Message.Append(term, previous, List.of(Entry.first(term, index, 0)), index));
   }
 
   /// What happens in a tick.

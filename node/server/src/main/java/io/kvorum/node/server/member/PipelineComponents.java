@@ -137,8 +137,8 @@ final class PipelineComponents {
                 .within(HeapBudget.OF_PROCESS.raftBytes(), HeapBudget.OF_PROCESS.applyBytes()),
             storage.recovered.restored(),
             storage.recovered.log().log(),
-            new SplittableRandom(new SecureRandom().nextLong()));
-    consensus.nameEpochs(new SecureRandom().nextLong());
+            new SplittableRandom(new SecureRandom().nextLong()),
+            new SecureRandom().nextLong());
     if (storage.recovered.cluster().membership().voters().equals(List.of(local.self))) {
       consensus.campaign();
     }

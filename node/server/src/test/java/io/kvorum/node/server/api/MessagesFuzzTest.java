@@ -167,7 +167,7 @@ final class MessagesFuzzTest extends FuzzTarget {
     var at = new LogPosition(2, 5);
     var members = Membership.of(List.of(new MemberId(1)), List.of(new MemberId(2)));
     return Stream.of(
-            new PeerMessage.Consensus(new Message.Append(2, at, List.of(Entry.empty(2, 6)), 5)),
+            new PeerMessage.Consensus(new Message.Append(2, at, List.of(Entry.first(2, 6, 0)), 5)),
             new PeerMessage.Consensus(new Message.InstallSnapshot(2, new Snapshot(at, members))),
             new PeerMessage.Consensus(new Message.PreVoteRequest(3, at, at)),
             new PeerMessage.Forward(

@@ -34,7 +34,7 @@ final class PeerCodecTest {
     var rejections = new HashSet<Class<?>>();
     for (Message message :
         List.of(
-            new Message.Append(2, AT, List.of(Entry.empty(2, 6), Entry.empty(2, 7)), 5),
+            new Message.Append(2, AT, List.of(Entry.first(2, 6, 0), Entry.first(2, 7, 0)), 5),
             new Message.InstallSnapshot(2, new Snapshot(AT, members)))) {
       Envelope envelope = PeerCodec.write(new PeerMessage.Consensus(message));
       for (int change = 0; change < envelope.getSerializedSize() << Byte.SIZE; change++) {
