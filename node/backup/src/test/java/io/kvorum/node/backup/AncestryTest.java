@@ -199,7 +199,35 @@ final class AncestryTest {
     assertThat(newest("")).isEqualTo("a-1");
     production.restored("b").atHome().save(Run.FULL);
     assertThat(newest("")).as("after a disaster").isEqualTo("b-1");
-    assertThat(backups(drill.save(Run.DELTA).timeline())).hasSize(2);
+    assertThat(backups(drill.save(Run.DELTA).timeline()))
+        .as("its two, and a sign of life")
+        .hasSize(3);
+  }
+
+  @Test
+  void idleBranch_thatWasTakenForSilent_showsThatItLives() {
+    Cluster moved = production.restored("b");
+    moved.live(1);
+    production.save(Run.DELTA);
+
+    for (int turn = 0; turn < 3; turn++) {
+      assertThat(moved.save(Run.DELTA).fork()).contains("the newest may be a-1");
+      assertThat(candidates()).containsExactly("a-1", "b-1");
+      production.save(Run.DELTA);
+      assertThat(candidates()).containsExactly("a-1", "b-1");
+    }
+  }
+
+  @Test
+  void declaredDrill_raisesTheBumpOnlyOfItsOwnRestore() {
+    Cluster drill = production.restored("d");
+    drill.purpose = ArchiveWriter.Purpose.DRILL;
+    drill.live(2);
+    var listing = new ArchiveListing(fixture.destination);
+
+    assertThat(listing.highestRevision("")).isEqualTo(production.store.revision());
+    assertThat(listing.highestRevision("d")).isEqualTo(drill.store.revision());
+    assertThat(listing.highestRevision("d-1")).isEqualTo(drill.store.revision());
   }
 
   @Test

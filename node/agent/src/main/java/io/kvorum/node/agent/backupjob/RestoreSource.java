@@ -158,10 +158,10 @@ sealed interface RestoreSource extends AutoCloseable {
       return retrieved.file();
     }
 
-    /// Clients may have moved between timelines, so all of them count.
+    /// Clients may have moved between timelines, so all count but other drills.
     @Override
     public long highestRevision() {
-      return new ArchiveListing(destination).highestRevision();
+      return new ArchiveListing(destination).highestRevision(run.flags().clusterId("cluster-id"));
     }
 
     /// Several members must get the same revision while the archive may grow. So their bump cannot

@@ -75,10 +75,11 @@ public record Ancestry(List<Timeline> timelines) {
   }
 
   /// Whether a run must save a backup even if the store has not changed, to show that the timeline
-  /// lives.
+  /// lives. A branch answers each backup that has noted it, or it would pass for silent.
   public boolean needsBackup(Timeline own) {
     return !branches(own).equals(own.branches())
-        || counted().anyMatch(later -> succeeded(later).contains(own));
+        || counted()
+            .anyMatch(other -> other.branches().hasSeen(own) || succeeded(other).contains(own));
   }
 
   /// The timelines that may be the newest. A restore needs exactly one, or a person's choice.

@@ -30,10 +30,13 @@ public final class ArchiveListing {
   }
 
   /// The highest revision of any backup; 0 if there is none.
-  public long highestRevision() {
-    return catalogs.values().stream()
-        .flatMap(catalog -> catalog.backups().stream())
-        .mapToLong(BackupName::revision)
+  ///
+  /// @param wanted as for [#find]. A drill counts only if this names it.
+  public long highestRevision(String wanted) {
+    return ancestry()
+        .saved()
+        .filter(each -> !each.isDrill() || List.of(each.clusterId(), each.id()).contains(wanted))
+        .mapToLong(Timeline::revision)
         .max()
         .orElse(0);
   }

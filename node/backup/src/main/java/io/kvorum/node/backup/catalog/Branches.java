@@ -20,6 +20,11 @@ public record Branches(List<String> outlived, List<String> living) {
         found.stream().map(Timeline::end).filter(end -> !grown.contains(end)).toList(), grown);
   }
 
+  /// Whether this notes the last backup of a branch.
+  boolean hasSeen(Timeline branch) {
+    return outlived.contains(branch.end()) || living.contains(branch.end());
+  }
+
   private boolean hasGrown(Timeline branch) {
     return Stream.concat(outlived.stream(), living.stream())
         .anyMatch(end -> end.startsWith(branch.id() + "/") && !end.equals(branch.end()));
