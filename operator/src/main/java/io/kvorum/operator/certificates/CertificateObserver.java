@@ -56,6 +56,9 @@ public final class CertificateObserver {
   private volatile @Nullable Secrets secrets;
   private CertificateState found = CertificateState.NONE;
 
+  /// False if the members were seen to ask no client for a certificate.
+  private boolean mayAdmitClients;
+
   /// The certificate for clients that no member was seen to lack.
   private @Nullable String arrived;
 
@@ -78,6 +81,8 @@ public final class CertificateObserver {
     spec = settings.spec();
     lastChecked = now;
     secrets = read;
+    mayAdmitClients =
+        pods.isEmpty() || pods.stream().anyMatch(MemberArguments::asksClientsForCertificates);
     try {
       found =
           Stream.of(Plane.values())
@@ -112,7 +117,7 @@ public final class CertificateObserver {
     Secrets read = Objects.requireNonNull(secrets);
     invalidate();
     return new CertificateSteps(
-        plane -> new PlaneSecrets(client, settings, read, plane, lastChecked));
+        plane -> new PlaneSecrets(client, settings, read, plane, lastChecked), mayAdmitClients);
   }
 
   /// The TLS files of a client: the CAs and, if the operator has the CA's key, a certificate. Any

@@ -59,10 +59,10 @@ public final class PodTemplate {
   private static final String CLIENT_TLS = "client-tls";
   private static final String PEER_TLS = "peer-tls";
 
-  /// The keys of a bundle that a Pod mounts. Any other keys in the Secret are ignored. The key of
-  /// the client plane's bundle that holds the CAs whose clients the members admit.
+  /// The key of the client plane's bundle that holds the CAs whose clients the members admit.
   public static final String CLIENT_CA = "client-ca.crt";
 
+  /// The keys of a bundle that a Pod mounts. Any other keys in the Secret are ignored.
   private static final List<String> TLS_KEYS = List.of("ca.crt", "tls.crt", "tls.key");
 
   /// The names of the volumes that the operator manages.

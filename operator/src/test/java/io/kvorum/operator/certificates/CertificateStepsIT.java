@@ -73,7 +73,7 @@ final class CertificateStepsIT {
 
   @BeforeEach
   void createPod() {
-    client.resource(Demo.pod(settings(OWN))).create();
+    client.resource(Demo.pod(settings(BOTH))).create();
   }
 
   private PodResource pod() {
@@ -346,6 +346,21 @@ final class CertificateStepsIT {
     assertThat(read(FOR_CLIENTS).pems()).containsAllEntriesOf(own.pems());
     assertThat(keep(Demo.settings("engine: Etcd, version: v3.6.18, tls: " + SEPARATE), now).fault())
         .contains("needs the engine Kvorum");
+  }
+
+  @Test
+  void authorityThatAdmittedNobody_getsNoOverlap() throws Exception {
+    Certificates own = issued(HOSTS);
+    secret("own", own);
+    secret("clients", issued(HOSTS));
+    String before = GIVEN.formatted(", clientAuth: None");
+    pod().delete();
+    client.resource(Demo.pod(settings(before))).create();
+    keep(before, 0);
+
+    keep(SEPARATE, 0);
+
+    assertThat(admits(read(FOR_CLIENTS), own)).isFalse();
   }
 
   /// The issuers of members and of clients are replaced at any step of an earlier rotation.
