@@ -36,7 +36,7 @@ public final class TenantRules {
   /// @param isRestored whether the store may have prefixes that were revoked after its backup
   static Tenants inForce(ClusterSettings settings, StoredAccounts store, boolean isRestored) {
     List<AuthSpec.Tenant> listed = listed(settings);
-    List<ListedRole> foreign = foreignRoles(store, listed);
+    List<ListedRole> foreign = foreignRoles(settings, store);
     var valid = new ArrayList<AuthSpec.Tenant>();
     Finding fault = null;
     for (AuthSpec.Tenant entry : listed) {
@@ -58,15 +58,19 @@ public final class TenantRules {
         tenants, new TreeSet<>(foreign.stream().map(ListedRole::getName).toList()), fault);
   }
 
-  /// The roles of tenants that an unmanaged user has, and those that nothing declares or owns.
-  private static List<ListedRole> foreignRoles(StoredAccounts store, List<AuthSpec.Tenant> listed) {
+  /// The roles of tenants that an unmanaged user has, and those without an owner whose namespace
+  /// has no valid entry.
+  private static List<ListedRole> foreignRoles(ClusterSettings settings, StoredAccounts store) {
+    List<AuthSpec.Tenant> listed = listed(settings);
     Set<String> held = store.rolesOfUnmanaged();
     return store.roles().values().stream()
         .filter(role -> role.hasTenant() || role.getName().startsWith(Grant.TENANT_ROLE))
         .filter(role ->
             held.contains(role.getName())
                 || (role.getOwner().isEmpty()
-                    && listed.stream().noneMatch(entry -> isOf(role.getName(), entry.namespace()))))
+                    && listed.stream()
+                        .filter(entry -> isOf(role.getName(), entry.namespace()))
+                        .allMatch(entry -> wrongEntry(settings, listed, entry).isPresent())))
         .toList();
   }
 

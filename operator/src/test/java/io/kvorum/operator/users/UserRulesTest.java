@@ -583,6 +583,15 @@ final class UserRulesTest {
         .contains(needs);
   }
 
+  /// Upstream etcd is not asked who has the role.
+  @Test
+  void invalidEntry_leavesAnUnownedRoleOfItsNamespace() {
+    store.setEnabled(true).addRolesBuilder().setName("kvorum:tenant:a:b");
+
+    assertThat(AuthRules.next(seen("engine: Etcd, " + TENANTS), Map.of(), NO_USERS))
+        .isInstanceOf(AccountStep.Report.class);
+  }
+
   @Test
   void ownerOfAUser_keepsIt_fromAnObjectThatWouldComeFirst() {
     addManaged("app").setOwner("second");
