@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// steps, so the members keep their current certificates.
 public final class CertificateObserver {
   /// How long a certificate from the operator's CA is valid.
-  public static final Duration LEAF_VALIDITY = Duration.ofDays(90);
+  static final Duration LEAF_VALIDITY = Duration.ofDays(90);
 
   /// How long a result is reused. Secrets are not cached, and reconciliations can be only
   /// milliseconds apart.

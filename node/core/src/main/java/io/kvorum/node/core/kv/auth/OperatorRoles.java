@@ -1,8 +1,7 @@
 package io.kvorum.node.core.kv.auth;
 
-/// How the names of an operator's roles begin.
+/// What a member knows of an operator's roles: how the name of a tenant's begins.
 public final class OperatorRoles {
-  public static final String USER = "kvorum:user:";
   public static final String TENANT = "kvorum:tenant:";
 
   private OperatorRoles() {}
