@@ -78,11 +78,21 @@ record ChartValues(ObjectNode values, SourceSettings settings, List<String> vari
         .put("storageClass", "".equals(storageClass) ? "-" : storageClass);
     String domain = result.settings.partialValue("ETCD_CLUSTER_DOMAIN");
     values.put("clusterDomain", domain.replaceFirst(".*\\.svc\\.([\\w.-]+)$|.*", "$1"));
+    podFields(etcd).forEach(result.variables::remove);
     result.password();
     result.clientUrls();
     result.tls();
     otherFields(set, pod, etcd).forEach(field -> values.put(field, true));
     return result;
+  }
+
+  /// The variables that only bring a field of the Pod, such as its name, into etcd's settings.
+  private static Stream<String> podFields(JsonNode etcd) {
+    return etcd.path("env")
+        .valueStream()
+        .filter(each -> each.path("valueFrom").has("fieldRef"))
+        .map(each -> each.path("name").asText())
+        .filter(name -> !name.startsWith("ETCD_"));
   }
 
   /// All fields but those that were read, and those that the operator sets for its own program.

@@ -147,6 +147,14 @@ final class ChartConversionTest {
   }
 
   @Test
+  void fieldOfThePod_isNotListed_unlessEtcdReadsIt() throws IOException {
+    String variable = "{name: %s, valueFrom: {fieldRef: {fieldPath: metadata.name}}}";
+    assertThat(convertStatefulSet(variable.formatted("POD"))).doesNotContain("POD");
+    assertThat(convertStatefulSet(variable.formatted("ETCD_LOG_OUTPUTS")))
+        .contains("the setting ETCD_LOG_OUTPUTS");
+  }
+
+  @Test
   void ca_isTakenFromTheSecret_orCalledAGuess() throws IOException {
     String values = "auth: {client: {secureTransport: true, existingSecret: %s}}";
     assertThat(convertRelease(values.formatted("with-ca")))
