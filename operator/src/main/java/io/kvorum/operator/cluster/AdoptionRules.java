@@ -63,7 +63,7 @@ final class AdoptionRules {
                           + " %s")
                       .formatted(
                           String.join(", ", volumes),
-                          RestoreRules.applies(s) ? "restore the backup" : "start empty")));
+                          RestoreRules.applies(s) ? "start from spec.bootstrap" : "start empty")));
       case ADOPT -> Optional.of(adopt(s, earlier, volumes));
     };
   }
