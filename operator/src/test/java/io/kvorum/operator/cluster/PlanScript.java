@@ -125,7 +125,7 @@ final class PlanScript {
             .map("\nStalled InvalidSpec — "::concat)
             .orElse("")
         + SuspensionRules.rejection(desired(), observed())
-            .map("\nSuspensionRejected — "::concat)
+            .map("\nWarning InvalidSpec — "::concat)
             .orElse("");
   }
 
