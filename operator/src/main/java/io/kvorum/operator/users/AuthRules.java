@@ -132,9 +132,14 @@ public final class AuthRules {
     return revocable(store, builtIn).filter(name -> !declared.contains(name)).toList();
   }
 
+  /// Built-in users have no owner in a backup of upstream etcd.
   private static Stream<String> revocable(StoredAccounts store, Set<BuiltInUser> builtIn) {
-    return store
-        .managed()
+    return Stream.concat(
+            store.managed(),
+            Stream.of(BuiltInUser.values())
+                .map(BuiltInUser::username)
+                .filter(store.users()::containsKey))
+        .distinct()
         .filter(name -> !name.equals(BuiltInUser.ROOT.username()) && !isAmong(builtIn, name));
   }
 

@@ -552,6 +552,13 @@ final class UserRulesTest {
   }
 
   @Test
+  void backupOfUpstreamEtcd_losesTheBuiltInUsersThatAreNotNeeded() {
+    addUsers("kvorum-operator", "kvorum-backup", "kvorum-other", "manual");
+    assertThat(AuthRules.orphans(seen("").store(), Set.of(), Set.of()))
+        .containsExactlyInAnyOrder("kvorum-operator", "kvorum-backup");
+  }
+
+  @Test
   void restoredStoreWithoutTheAdminPort_revokesAtOnce_becauseItIsOpen() {
     store.setEnabled(true).setDecided(false);
     addManaged("app");

@@ -74,8 +74,8 @@ public final class Phases {
   /// The revision at which a promoted standby opens; 0 for any other transition. Clients may have
   /// seen the revisions of lost writes, so those are never used again.
   ///
-  /// The bump covers what the source may have done since the last contact: writes, restores, and a
-  /// promotion of its own.
+  /// The bump covers what the source may have done since the last contact: writes and restores. It
+  /// covers a promotion of the source only if that had lost its own source no earlier.
   public static long bumpTo(StandbyState from, StandbyRecord to, long unixMillis) {
     StandbyRecord record = from.getRecord();
     return record.getPhase() == Phase.SOURCE_LOST && takesWrites(to)

@@ -1,7 +1,8 @@
 package io.kvorum.node.core.kv.auth;
 
-/// What a member knows of an operator's roles: how the name of a tenant's begins.
+/// How the names of an operator's roles begin.
 public final class OperatorRoles {
+  public static final String USER = "kvorum:user:";
   public static final String TENANT = "kvorum:tenant:";
 
   private OperatorRoles() {}
