@@ -129,7 +129,7 @@ final class CutOverRules {
           "the standby's record cannot be read; a fence stays until the cluster has a quorum again");
     }
     if (s.importStage() == ImportStage.OPEN && s.origin().recovery() == null) {
-      return failed(Reason.REQUEST_REJECTED, "the cluster is not a standby");
+      return failed(Reason.REQUEST_REJECTED, "the cluster takes writes already");
     }
     return interruption()
         .map(why -> failed(why.reason(), why.message()))
