@@ -211,9 +211,6 @@ final class RollbackRules {
     template().getInitContainers().stream()
         .filter(each -> mounts(each).findAny().isPresent())
         .forEach(each -> parts.add("the container " + each.getName()));
-    if (container().getLifecycle() != null && container().getLifecycle().getPostStart() != null) {
-      parts.add("a postStart hook");
-    }
     if (!set.getMetadata().getOwnerReferences().isEmpty()) {
       parts.add("an owner");
     }

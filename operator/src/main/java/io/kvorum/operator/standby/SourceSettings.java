@@ -153,9 +153,11 @@ public final class SourceSettings {
     if (!container.path("image").asText().matches(IMAGE)) {
       parts.add("an image that is not named etcd");
     }
-    JsonNode hook = container.at("/lifecycle/preStop");
-    if (!hook.isEmpty() && !onlySleeps(hook)) {
-      parts.add("a preStop hook");
+    for (String name : List.of("preStop", "postStart")) {
+      JsonNode hook = container.at("/lifecycle/" + name);
+      if (!hook.isEmpty() && !onlySleeps(hook)) {
+        parts.add("a " + name + " hook");
+      }
     }
     if (directories().anyMatch(Optional::isEmpty)) {
       parts.add("the data directory");

@@ -219,6 +219,12 @@ final class PreflightRulesTest {
   }
 
   @Test
+  void hookThatRunsAtEachRestart_isRejected() {
+    assertThat(check("/etcd/lifecycle/postStart/exec/command = [etcdctl, alarm, disarm]"))
+        .anyMatch(line -> line.matches("damage.*postStart.*UncheckedSource.*"));
+  }
+
+  @Test
   void emptyDirOverTheData_isFoundInAnySpelling() {
     for (String path : List.of("/data//etcd", "data/etcd", "/data/./etcd/", "/tmp/../data/etcd")) {
       String edits =
