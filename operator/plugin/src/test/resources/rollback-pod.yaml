@@ -5,7 +5,7 @@ metadata:
   labels:
     kvorum.io/rollback: "store"
     kvorum.io/job-of: "store"
-  name: "etcd-2-restore"
+  name: "etcd-2-restored-19700101-000001"
   namespace: "prod"
 spec:
   affinity:

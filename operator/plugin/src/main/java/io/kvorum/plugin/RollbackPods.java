@@ -48,7 +48,7 @@ record RollbackPods(
   }
 
   /// etcd's user creates the directory. As a `subPath` it would belong to root, and some volumes
-  /// ignore `fsGroup`.
+  /// ignore `fsGroup`. The Pods are named after it, so no run takes another's for its own.
   List<Pod> restore(String directory) {
     return members.stream()
         .map(each -> {
@@ -56,7 +56,7 @@ record RollbackPods(
           Path data = root.resolve(directory).resolve(root.relativize(each.data()));
           return pod(
               each,
-              "restore",
+              directory,
               List.of(ctl(each, "fence", "migrate", "fence")),
               restore(each, mount(claim, root.toString()), data.toString(), directory));
         })

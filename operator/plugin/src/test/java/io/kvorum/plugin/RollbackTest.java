@@ -108,6 +108,20 @@ final class RollbackTest {
     }
   }
 
+  /// A run that was only suspended would take them for its own, and start etcd from a directory
+  /// that was never filled.
+  @Test
+  void podsThatRestore_haveOtherNamesInEachRun() throws Exception {
+    var world = new World("");
+    world.editBehindFence = "/users = 2";
+    assertThat(world.run()).isNotEmpty();
+    List<String> first = world.lastPods.stream().map(PluginClient::name).toList();
+
+    assertThat(world.run()).isEmpty();
+
+    assertThat(world.lastPods.stream().map(PluginClient::name)).doesNotContainAnyElementsOf(first);
+  }
+
   /// The owner gives up, and the cluster takes a write. Later it runs or hibernates.
   @Test
   void copyThatIsOutdated_isNeverStarted() throws Exception {
