@@ -142,12 +142,11 @@ public record Canary(Situation s) {
         && (!s.hasQuorum() || isOverdue(member));
   }
 
-  /// Whether a voter has started as the first with the new settings, and is not ready although the
-  /// others serve. Its outage counts from then on.
+  /// Whether a voter has started as the first with the new settings, and only one of the operator
+  /// and the kubelet finds it well, although the others serve. Its outage counts from then on.
   public boolean isUnready(ObservedMember member) {
     return member.record().phase().votes()
-        && member.answers()
-        && !member.isReady()
+        && (member.answers() ? !member.isReady() : member.isReady() && !isNodeDown(member))
         && !member.isDegraded()
         && !s.isCrashLooping(member)
         && DataSafety.pinsVolume(member.pod())

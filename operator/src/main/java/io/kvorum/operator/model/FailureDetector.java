@@ -90,7 +90,9 @@ public final class FailureDetector {
     }
     String advice = "check NetworkPolicies and DNS for port " + Naming.PEER_PORT;
     if (s.canary().isUnready(member)) {
-      return ofCanary(advice);
+      return member.seesLeader()
+          ? ofCanary(Reason.POD_NOT_READY, "it does not become ready", advice)
+          : ofCanary(Reason.NO_LEADER, "it has no leader", advice);
     }
     if (up.leaderId().isEmpty()) {
       return member.has(Problem.UNREADY) && s.hasQuorum()
@@ -107,11 +109,8 @@ public final class FailureDetector {
 
   /// The operator neither replaces a canary nor undoes the edit, so only its owner can go on. The
   /// record has this cause from the time when the outage began to count.
-  private MemberDiagnosis ofCanary(String advice) {
-    Reason reason = member.seesLeader() ? Reason.POD_NOT_READY : Reason.NO_LEADER;
-    String why =
-        (member.seesLeader() ? "it does not become ready" : "it has no leader")
-            + " with the new Pod spec";
+  private MemberDiagnosis ofCanary(Reason reason, String symptom, String advice) {
+    String why = symptom + " with the new Pod spec";
     return member.has(Problem.UNREADY)
             || (member.record().reason().equals(why) && s.canary().isOverdue(member))
         ? needsOwner(reason, why, REVERT + ", or " + advice)
@@ -273,11 +272,11 @@ public final class FailureDetector {
           "it returns when the operator has created another Pod");
     }
     if (pod.ready()) {
-      return new MemberDiagnosis(
-          Reason.UNREACHABLE,
-          "its Pod is ready, but the operator cannot reach it",
-          Remedy.NONE,
-          "check its node, and the network from the operator to it");
+      String why = "its Pod is ready, but the operator cannot reach it";
+      String advice = "check its node, and the network from the operator to it";
+      return s.canary().isUnready(member)
+          ? ofCanary(Reason.UNREACHABLE, why, advice)
+          : new MemberDiagnosis(Reason.UNREACHABLE, why, Remedy.NONE, advice);
     }
     return ofExit(pod)
         .orElseGet(() -> {

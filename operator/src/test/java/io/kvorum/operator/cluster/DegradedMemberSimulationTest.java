@@ -166,6 +166,24 @@ final class DegradedMemberSimulationTest {
     scenario.status.requireHealthy();
   }
 
+  /// The edit gives its Pod a label or a proxy that keeps the operator out.
+  @Test
+  void canaryThatTheOperatorCannotReach_stalls() {
+    edit();
+    scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
+    volume("demo-3").missesCalls = true;
+    runMinutes(1);
+    assertThat(Stall.of(world.desired, world.observe())).isEmpty();
+    runMinutes(2);
+
+    assertThat(Stall.of(world.desired, world.observe()).map(Stall::why).orElse("none"))
+        .contains("the operator cannot reach it", "revert the last spec change");
+    volume("demo-3").missesCalls = false;
+    runMinutes(3);
+    scenario.status.requireHealthy();
+    assertThat(world.members()).containsExactly("demo-1", "demo-2", "demo-3");
+  }
+
   @Test
   void laterMemberOfARolloutThatStaysUnready_isReplaced() {
     edit();
