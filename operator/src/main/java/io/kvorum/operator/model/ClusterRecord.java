@@ -131,7 +131,7 @@ public record ClusterRecord(
         lastSeen);
   }
 
-  public ClusterRecord replacing(Replacement replacement) {
+  public ClusterRecord replacing(@Nullable Replacement replacement) {
     return new ClusterRecord(
         bootstrapped,
         clusterId,

@@ -15,6 +15,7 @@ import io.kvorum.operator.cluster.status.Stall;
 import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.model.DesiredState;
+import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import io.kvorum.testkit.Seeds;
 import java.time.Duration;
@@ -296,6 +297,20 @@ final class DegradedMemberSimulationTest {
     volume("demo-2").cutOff = true;
     world.forbidden = _ -> false;
     requireReplaced("demo-2");
+  }
+
+  /// Otherwise a later scale-down would treat its volume as `whenReplaced` says.
+  @Test
+  void voterWhoseMoveWasGivenUp_doesNotCountAsReplaced() {
+    world.forbidden = Step.CreateVolume.class::isInstance;
+    volume("demo-2").slow = true;
+    runMinutes(6);
+    volume("demo-2").slow = false;
+    runMinutes(3);
+
+    assertThat(world.kubernetes.clusterRecord.lastFailedMove()).isNotNull();
+    assertThat(world.members()).containsExactly("demo-1", "demo-2", "demo-3");
+    assertThat(new Situation(world.desired, world.observe()).wasReplaced("demo-2")).isFalse();
   }
 
   @Test
