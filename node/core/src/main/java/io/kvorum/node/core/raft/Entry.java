@@ -1,6 +1,5 @@
 package io.kvorum.node.core.raft;
 
-import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -23,7 +22,7 @@ public record Entry(long term, long index, EntryType type, byte[] data) {
 
   /// The ID of the epoch that a leader's first entry begins.
   public long epochId() {
-    return new BigInteger(1, data).longValue();
+    return ByteBuffer.wrap(Arrays.copyOf(data, Long.BYTES)).getLong();
   }
 
   public LogPosition position() {
