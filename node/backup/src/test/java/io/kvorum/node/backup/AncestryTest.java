@@ -867,6 +867,29 @@ final class AncestryTest {
     assertThat(backups("b-1")).hasSize(1);
   }
 
+  /// A full destination is pruned although the run fails.
+  @Test
+  void uploadWithoutAManifest_displacesNoBackupOfTheClustersPast() {
+    List<BackupName> before = backups("a-1");
+    production.restoreInPlace("b", 3);
+    Map<String, byte[]> objects = fixture.destination.objects;
+    fixture.destination.atCall =
+        () -> {
+          if (objects.keySet().stream().anyMatch(name -> name.startsWith("b/full/"))) {
+            fixture.destination.maxObjects = 0;
+          }
+        };
+    assertThatThrownBy(() -> production.save(Run.FULL)).hasMessage("full");
+    assertThat(objects.keySet()).anyMatch(name -> name.startsWith("b/full/"));
+    assertThat(backups("b-1")).isEmpty();
+    fixture.destination.atCall = () -> {};
+    fixture.destination.maxObjects = objects.size();
+
+    assertThatThrownBy(() -> production.save(Run.FULL)).hasMessage("full");
+
+    assertThat(backups("a-1")).isEqualTo(before);
+  }
+
   @Test
   void restoreInPlace_replacesOnlyTheClustersOwnPast() {
     Cluster clone = production.cloned();

@@ -203,6 +203,10 @@ public record Archiver(
         // Others may have written or deleted since the first listing.
         after = after.directory().list();
         new Pruner(after, onDeleted).apply(request.retention(), request.labels().owner());
+        // An upload without a manifest cannot be restored, so it displaces no earlier backup.
+        if (after.backups().isEmpty()) {
+          return after;
+        }
         Timeline own = writer.catalog().timeline();
         // A locked backup needs the older ones, so it ends the work.
         var _ =
