@@ -44,9 +44,10 @@ public record OperatorAccounts(@Nullable Path passwordFile) {
     return new Accounts.Copy(true, saved.revision() + 1, users, saved.roles());
   }
 
-  /// A user shares it with its rotations.
+  /// A user shares it with its rotations. Built-in users have none.
   private static String ownRole(User user) {
-    return OperatorRoles.USER + user.name().replaceFirst("~[0-9]+$", "");
+    String name = user.name().replaceFirst("~[0-9]+$", "");
+    return OperatorRoles.USER + (BUILT_IN.contains(name) ? user.name() : name);
   }
 
   private static String hash(Path passwordFile) {

@@ -19,6 +19,7 @@ class OperatorAccountsTest {
           7,
           List.of(
               user("root", "root"),
+              user("root~1", "root"),
               user("app", "kvorum:user:app"),
               user("app~2", "kvorum:user:app"),
               user("imported", "kvorum:user:imported"),
@@ -35,7 +36,7 @@ class OperatorAccountsTest {
     assertThat(accounts.applyTo(SAVED).users())
         .map(User::name)
         .containsExactlyInAnyOrder(
-            "root", "kvorum-operator", "kvorum-backup", "imported", "manual");
+            "root", "kvorum-operator", "kvorum-backup", "root~1", "imported", "manual");
   }
 
   @Test
