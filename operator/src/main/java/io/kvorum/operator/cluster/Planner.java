@@ -8,7 +8,6 @@ import io.kvorum.operator.members.RepairRules;
 import io.kvorum.operator.members.RolloutRules;
 import io.kvorum.operator.members.SpaceRules;
 import io.kvorum.operator.members.SuspensionRules;
-import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.Decision;
 import io.kvorum.operator.model.Deletion;
 import io.kvorum.operator.model.DesiredState;
@@ -98,6 +97,7 @@ public final class Planner {
           change(BootstrapRules::form),
           change(Planner::listAndQuorum),
           change(RecordRules::adopt),
+          change(MembershipRules::forgetReplacement),
           change(CorruptionRules::next),
           change(SpaceRules::next),
           change(OperationRules::moveLeader),
@@ -213,14 +213,11 @@ public final class Planner {
     return Optional.empty();
   }
 
-  /// A replacement whose member still votes was given up, so it is forgotten.
   private static Optional<Step> finish(Situation s) {
-    boolean wasGivenUp = s.ownVoters().stream().anyMatch(voter -> s.wasReplaced(voter.name()));
-    ClusterRecord record = wasGivenUp ? s.clusterRecord().replacing(null) : s.clusterRecord();
     return s.operation()
         .map(operation ->
             new Step.UpdateClusterState(
-                record.finished(),
+                s.clusterRecord().finished(),
                 operation.type().text() + " " + operation.target() + " is done"));
   }
 }

@@ -37,6 +37,21 @@ public final class MembershipRules {
 
   private MembershipRules() {}
 
+  /// Forgets a replacement that has ended while its member still votes. Otherwise a scale-down
+  /// would treat that member's volume as `whenReplaced` says.
+  public static Optional<Step> forgetReplacement(Situation s) {
+    if (s.operation().isPresent()) {
+      return Optional.empty();
+    }
+    return s.ownVoters().stream()
+        .filter(voter -> voter.healthy() && s.wasReplaced(voter.name()))
+        .findFirst()
+        .map(voter ->
+            new Step.UpdateClusterState(
+                s.clusterRecord().replacing(null),
+                "the replacement of " + voter.name() + " was given up"));
+  }
+
   /// Pauses a move while voters are unhealthy but not down, as after one missed call. No [Move] is
   /// due then, so the later rules would remove the successor as surplus. A learner that gets on is
   /// kept however long it has taken, because it does not count towards the quorum.

@@ -300,9 +300,10 @@ final class DegradedMemberSimulationTest {
   }
 
   /// Otherwise a later scale-down would treat its volume as `whenReplaced` says.
-  @Test
-  void voterWhoseMoveWasGivenUp_doesNotCountAsReplaced() {
-    world.forbidden = Step.CreateVolume.class::isInstance;
+  @ParameterizedTest
+  @ValueSource(classes = {Step.CreateVolume.class, Step.CreatePod.class})
+  void voterWhoseMoveWasGivenUp_doesNotCountAsReplaced(Class<?> rejected) {
+    world.forbidden = rejected::isInstance;
     volume("demo-2").slow = true;
     runMinutes(6);
     volume("demo-2").slow = false;
