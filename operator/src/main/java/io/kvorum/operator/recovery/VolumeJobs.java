@@ -99,6 +99,7 @@ public final class VolumeJobs {
       member.forEach((flag, value) -> words.add("--" + flag + "=" + value));
       job.thenInEtcdImage(words);
     }
+    job.flag("drop-managed-users", settings.hasAdminPort() ? null : true);
     if (settings.wantsAuth() && !settings.hasAdminPort()) {
       job.resetAccounts();
     }

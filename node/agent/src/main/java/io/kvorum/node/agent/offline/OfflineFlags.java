@@ -62,6 +62,7 @@ public record OfflineFlags(FlagValues values) {
           FlagSpec.number(
               "bump-from", "with --bump-revision: count from this revision if it is higher"),
           FlagSpec.text("operator-password-file", "", "give root and the operator this password"),
+          FlagSpec.toggle("drop-managed-users", "drop the users that the operator has made"),
           FlagSpec.toggle("fence", "reject writes, as the source of a cut-over does"),
           FlagSpec.toggle(
               "if-missing",
@@ -85,7 +86,9 @@ public record OfflineFlags(FlagValues values) {
           "--bump-revision and --mark-compacted must be set together, so that old"
               + " watches are cancelled and no revision is reused");
     }
-    var accounts = new OperatorAccounts(path("operator-password-file").orElse(null));
+    var accounts =
+        new OperatorAccounts(
+            isOn("drop-managed-users"), path("operator-password-file").orElse(null));
     var options =
         new Restore.Options(
             data,

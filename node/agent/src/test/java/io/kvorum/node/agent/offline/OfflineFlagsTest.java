@@ -34,7 +34,7 @@ final class OfflineFlagsTest {
             "mark-compacted=true",
             "bump-from=7",
             "operator-password-file=secret");
-    var accounts = new OperatorAccounts(Path.of("secret"));
+    var accounts = new OperatorAccounts(false, Path.of("secret"));
     assertThat(request)
         .isEqualTo(
             new RestoreRequest(
@@ -50,6 +50,7 @@ final class OfflineFlagsTest {
     assertThat(restore("fence=true").fences()).isTrue();
     assertThat(restore("fence=false").fences()).isFalse();
     assertThat(restore("if-missing=true").ifMissing()).isTrue();
+    assertThat(restore("drop-managed-users=true").options().accounts().dropsManaged()).isTrue();
     assertThat(restore("skip-hash-check=true").options().skipHashCheck()).isTrue();
   }
 

@@ -14,13 +14,14 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Lets the operator into restored members that have no admin port, and leaves out the users of
-/// StoreUsers. Such members support none, and upstream etcd would forget their owners.
+/// What a restore changes in the accounts for members that have no admin port.
 ///
+/// @param dropsManaged whether the users that have an owner are left out. Such members support no
+///   StoreUsers, and upstream etcd would forget the owners.
 /// @param passwordFile the operator's. With it, authentication is enabled, and each built-in user
 ///   has that password until the operator sets the declared one. etcd's health check needs root.
-public record OperatorAccounts(@Nullable Path passwordFile) {
-  public static final OperatorAccounts UNCHANGED = new OperatorAccounts(null);
+public record OperatorAccounts(boolean dropsManaged, @Nullable Path passwordFile) {
+  public static final OperatorAccounts UNCHANGED = new OperatorAccounts(false, null);
 
   private static final List<String> BUILT_IN =
       List.of(Accounts.ROOT, "kvorum-operator", "kvorum-backup");
@@ -29,19 +30,22 @@ public record OperatorAccounts(@Nullable Path passwordFile) {
   private static final int BCRYPT_COST = 10;
 
   Accounts.Copy applyTo(Accounts.Copy saved) {
-    if (passwordFile == null) {
-      return saved;
-    }
-    String hash = hash(passwordFile);
-    var users = new ArrayList<>(saved.users());
-    Set<String> owned =
+    Set<String> dropped =
         saved.roles().stream()
-            .filter(role -> !role.owner().isEmpty())
+            .filter(role -> dropsManaged && !role.owner().isEmpty())
             .map(AuthRole::name)
             .collect(Collectors.toSet());
-    users.removeIf(user -> BUILT_IN.contains(user.name()) || owned.contains(ownRole(user)));
-    BUILT_IN.forEach(name -> users.add(new User(name, hash, false, List.of(Accounts.ROOT), 0)));
-    return new Accounts.Copy(true, saved.revision() + 1, users, saved.roles());
+    var users = new ArrayList<>(saved.users());
+    users.removeIf(user -> !user.name().equals(Accounts.ROOT) && dropped.contains(ownRole(user)));
+    if (passwordFile != null) {
+      String hash = hash(passwordFile);
+      users.removeIf(user -> BUILT_IN.contains(user.name()));
+      BUILT_IN.forEach(name -> users.add(new User(name, hash, false, List.of(Accounts.ROOT), 0)));
+    }
+    return users.equals(saved.users())
+        ? saved
+        : new Accounts.Copy(
+            saved.enabled() || passwordFile != null, saved.revision() + 1, users, saved.roles());
   }
 
   /// A user shares it with its rotations. Built-in users have none.

@@ -32,11 +32,20 @@ class OperatorAccountsTest {
   /// Upstream etcd forgets the owners, so nobody could revoke these users later.
   @Test
   void withoutAdminPort_usersOfStoreUsersAreLeftOut(@TempDir Path directory) throws IOException {
-    var accounts = new OperatorAccounts(Files.writeString(directory.resolve("password"), "secret"));
+    var accounts =
+        new OperatorAccounts(true, Files.writeString(directory.resolve("password"), "secret"));
     assertThat(accounts.applyTo(SAVED).users())
         .map(User::name)
         .containsExactlyInAnyOrder(
             "root", "kvorum-operator", "kvorum-backup", "root~1", "imported", "manual");
+  }
+
+  @Test
+  void withoutAuthentication_theyAreLeftOutToo_andRootStays() {
+    var saved = new Accounts.Copy(false, 7, SAVED.users(), SAVED.roles());
+    Accounts.Copy restored = new OperatorAccounts(true, null).applyTo(saved);
+    assertThat(restored.enabled()).isFalse();
+    assertThat(restored.users()).map(User::name).contains("root").doesNotContain("app", "app~2");
   }
 
   @Test

@@ -71,7 +71,7 @@ public final class TestRestore {
 
   RestoreRequest request() {
     String url = RestoredMember.DEFAULT_URL;
-    var accounts = new OperatorAccounts(passwordFile);
+    var accounts = new OperatorAccounts(false, passwordFile);
     return new RestoreRequest(
         new Restore.Options(data, log, false, bump, 0, compact, accounts),
         RestoredMember.of("default", "default=" + url, token, Url.parseList(url)),
