@@ -828,6 +828,11 @@ public final class FakeUsers {
     var expected = new TreeMap<String, @Nullable String>();
     expected.put("root", given.get("default/root/password"));
     for (StoreUser user : objects.values().stream().filter(this::isAllowed).toList()) {
+      // An invalid StoreUser adopts nobody.
+      if (REVERSED.equals(user.getSpec().permissions()) && isForeign(UserRules.name(user))) {
+        expected.put(UserRules.name(user), passwords.get(UserRules.name(user)));
+        continue;
+      }
       expected.put(
           UserRules.username(user), Objects.requireNonNull(secrets.get(key(user))).password());
       if (user.getSpec().permissions() == null) {

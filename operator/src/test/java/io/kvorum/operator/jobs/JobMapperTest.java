@@ -21,22 +21,22 @@ final class JobMapperTest {
       quoteCharacter = '`',
       textBlock =
           """
-          ``       | ``                                                           | ``         | JOB_STARTING
+          ``       | ``                                                           | ``         | STARTING
           ``       | ``                                                           | no quota   | cannot start: no quota
           ``       | waiting: {reason: ContainerCreating}                         | no Secret  | cannot start: no Secret
           ``       | waiting: {reason: CreateContainerConfigError, message: keys} | ``         | cannot start: keys
           ``       | running: {}                                                  | old news   | Running[pod=p]
           ``       | terminated: {exitCode: 0, message: '{"revision":7}'}         | ``         | Succeeded[result={"revision":7}]
-          ``       | terminated: {exitCode: 0, message: '{"revision":'}           | ``         | NO_RESULT
-          ``       | terminated: {exitCode: 0}                                    | ``         | NO_RESULT
-          ``       | terminated: {exitCode: 1, message: '{"revision":7}'}         | ``         | NO_RESULT
+          ``       | terminated: {exitCode: 0, message: '{"revision":'}           | ``         | JOB_FAILED
+          ``       | terminated: {exitCode: 0}                                    | ``         | JOB_FAILED
+          ``       | terminated: {exitCode: 1, message: '{"revision":7}'}         | ``         | JOB_FAILED
           ``       | terminated: {exitCode: 1, message: '{"error":{"reason":"Damaged","message":"x.db"}}'} | `` | reason=DAMAGED, message=x.db, retry=false
-          ``       | terminated: {exitCode: 137}                                  | ``         | JOB_STARTING
+          ``       | terminated: {exitCode: 137}                                  | ``         | STARTING
           Failed   | terminated: {exitCode: 137}                                  | ``         | exit code 137
           Failed   | terminated: {exitCode: 137, reason: OOMKilled}               | ``         | OUT_OF_MEMORY
           Failed   | terminated: {exitCode: 137, message: low on ephemeral-storage} | ``       | DISK_FULL
           FailureTarget | running: {}                                             | ``         | JOB_FAILED
-          Complete | ``                                                           | ``         | RESULT_LOST
+          Complete | ``                                                           | ``         | JOB_FAILED
           """)
   void state(String condition, String container, String warning, String expected) {
     Job job =
