@@ -2,6 +2,7 @@ package io.kvorum.node.ctl;
 
 import io.kvorum.node.cli.terminal.Console;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
+import io.kvorum.node.cli.terminal.ShutdownSignals;
 import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.testkit.EtcdServer;
 import java.io.ByteArrayInputStream;
@@ -24,6 +25,8 @@ public record CommandRun(int exitCode, String output, String errors) {
             new ConsoleOutput(errors),
             environment);
     ExitStatus code = Ctl.run(words, console);
+    // The listener of a finished command would give this JVM the exit code of a signal.
+    ShutdownSignals.ignore();
     return new CommandRun(
         code.number(),
         output.toString(StandardCharsets.ISO_8859_1),
