@@ -67,9 +67,7 @@ final class ClusterGauges {
         (cluster, series) ->
             Optional.ofNullable(cluster.status().warnings()).stream()
                 .flatMap(List::stream)
-                .map(warning -> warning.reason().text())
-                .distinct()
-                .forEach(reason -> series.add(1, reason)),
+                .forEach(warning -> series.add(1, warning.reason().text())),
         "reason");
     gauge(
         "kvorum_cluster_condition",

@@ -17,13 +17,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// What the owner should know although the operator goes on. Each reason occurs at most once.
+/// What the owner should know although the operator goes on. Each reason occurs at most once,
+/// because it is the key of the list in the API.
 final class Warnings {
   private Warnings() {}
 
   static List<Finding> of(ClusterHealth cluster) {
     ClusterSettings settings = cluster.settings();
-    List<String> zones = settings.unknownZones();
     return Stream.of(
             cluster.alarm(),
             cluster.whyUnreachable().map(why -> new Finding(Reason.UNREACHABLE, why)),
@@ -33,19 +33,10 @@ final class Warnings {
             TlsRotationRules.heldBack(
                     settings.spec().tls().client(), cluster.observed().certificates())
                 .map(why -> new Finding(Reason.AWAITING_APPLICATIONS, why)),
-            ignoredBootstrap(cluster),
+            unappliedFields(cluster),
             unusedVolumes(cluster),
             keptVolumes(cluster),
             Optional.ofNullable(cluster.result().undeclared()),
-            SuspensionRules.rejection(settings.desired(), cluster.observed())
-                .map(why -> new Finding(Reason.INVALID_SPEC, "spec.suspendedMembers: " + why)),
-            zones.stream()
-                .findFirst()
-                .map(_ ->
-                    new Finding(
-                        Reason.INVALID_SPEC,
-                        "spec.maintenanceWindows: unknown time zone %s; using UTC"
-                            .formatted(String.join(", ", zones)))),
             cluster
                 .clusterRecord()
                 .origin()
@@ -81,8 +72,24 @@ final class Warnings {
                 "the CPU limit slows down %s; raise spec.resources.limits.cpu".formatted(members)));
   }
 
+  private static Optional<Finding> unappliedFields(ClusterHealth cluster) {
+    ClusterSettings settings = cluster.settings();
+    return Stream.of(
+            ignoredBootstrap(cluster),
+            SuspensionRules.rejection(settings.desired(), cluster.observed())
+                .map(why -> "spec.suspendedMembers: " + why),
+            Optional.of(settings.unknownZones())
+                .filter(zones -> !zones.isEmpty())
+                .map(zones ->
+                    "spec.maintenanceWindows: unknown time zone %s; using UTC"
+                        .formatted(String.join(", ", zones))))
+        .flatMap(Optional::stream)
+        .reduce((first, second) -> first + ". " + second)
+        .map(why -> new Finding(Reason.INVALID_SPEC, why));
+  }
+
   /// A manifest that may start empty is meant to stay as it is. So is an import, which is followed.
-  private static Optional<Finding> ignoredBootstrap(ClusterHealth cluster) {
+  private static Optional<String> ignoredBootstrap(ClusterHealth cluster) {
     ClusterSettings settings = cluster.settings();
     RestoreRecord used = cluster.clusterRecord().origin().restore();
     boolean isIgnored =
@@ -99,9 +106,7 @@ final class Warnings {
                     .isPresent();
     return isIgnored && cluster.clusterRecord().bootstrapped()
         ? Optional.of(
-            new Finding(
-                Reason.INVALID_SPEC,
-                "spec.bootstrap has no effect on a cluster that exists; use a StoreOperation of type Restore"))
+            "spec.bootstrap has no effect on a cluster that exists; use a StoreOperation of type Restore")
         : Optional.empty();
   }
 

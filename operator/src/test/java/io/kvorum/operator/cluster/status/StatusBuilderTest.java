@@ -125,6 +125,33 @@ final class StatusBuilderTest {
         .anyMatch(each -> each.message().startsWith("the CPU limit slows down demo-1 (100m);"));
   }
 
+  /// The reason is the key of the list, so the API server rejects a status that repeats one.
+  @Test
+  void warnings_withOneReason_shareAnEntry() {
+    String spec = "suspendedMembers: [demo-9], bootstrap: {restore: {backupRef: {name: old}}}";
+    StoreClusterStatus status =
+        StatusBuilder.of(
+            Demo.cluster(spec),
+            Demo.settings(spec),
+            Demo.observed(
+                ClusterRecord.NONE.formed("c1"),
+                List.of(),
+                new ReadResult.Unknown<>("no member"),
+                CertificateState.NONE),
+            Map.of(),
+            new StepResult(
+                new Decision(new Step.Wait(""), List.of()),
+                new StepOutcome.Nothing(),
+                null,
+                null,
+                null));
+
+    assertThat(status.warnings())
+        .singleElement()
+        .satisfies(
+            each -> assertThat(each.message()).contains("spec.bootstrap", "spec.suspendedMembers"));
+  }
+
   @Test
   void whatTurnsBad_isNewsOnce() {
     StoreClusterStatus well = status(0, Problem.NONE);
