@@ -95,7 +95,7 @@ final class OperationRules {
               failed(
                   request,
                   Reason.MEMBER_NOT_FOUND,
-                  "there is no other healthy voter to transfer leadership to"));
+                  "there is no other healthy voter to transfer leadership to; scale up, or repair one"));
     }
     return s.listedMembers().stream()
         .filter(listed -> listed.member() != null && listed.name().equals(request.member()))
@@ -114,7 +114,7 @@ final class OperationRules {
       return failed(
           request,
           Reason.MEMBER_UNHEALTHY,
-          listed.name() + " is still a learner; only a voter can lead or be replaced");
+          listed.name() + " is still a learner; try again when it is a voter");
     }
     if (s.isSuspended(listed.member())) {
       return failed(request, Reason.SUSPENDED, listed.name() + " is suspended; resume it first");

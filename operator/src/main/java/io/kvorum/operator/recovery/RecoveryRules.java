@@ -275,7 +275,11 @@ public final class RecoveryRules {
                 : oldPods(s)
                     .findFirst()
                     .map(pod ->
-                        fail(s, recovery, Reason.RECOVERY_BLOCKED, pod + " has a Pod again")));
+                        fail(
+                            s,
+                            recovery,
+                            Reason.RECOVERY_BLOCKED,
+                            pod + " has a Pod again; stop whatever creates it, and try again")));
   }
 
   private static Stream<String> oldPods(Situation s) {
