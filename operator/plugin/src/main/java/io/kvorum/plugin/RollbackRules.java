@@ -208,9 +208,6 @@ final class RollbackRules {
   /// Only etcd itself is known to start from the new directory as it is.
   private void checkParts() {
     var parts = new ArrayList<>(etcd.uncheckedParts());
-    template().getInitContainers().stream()
-        .filter(each -> mounts(each).findAny().isPresent())
-        .forEach(each -> parts.add("the container " + each.getName()));
     if (!set.getMetadata().getOwnerReferences().isEmpty()) {
       parts.add("an owner");
     }

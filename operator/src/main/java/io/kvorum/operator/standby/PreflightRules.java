@@ -392,6 +392,7 @@ final class PreflightRules {
           "A member that restarts under the fence may replace its data with an unfenced backup; set the source's ETCD_DISASTER_RECOVERY to no");
     }
     if (containers().noneMatch(each -> mayFail(each.getLivenessProbe()))) {
+      checkScripts();
       return;
     }
     found.warn(
@@ -405,6 +406,18 @@ final class PreflightRules {
             "The source has its data on no persistent volume, so its liveness probe may restart it empty and unfenced; "
                 + remedy);
       }
+    }
+  }
+
+  /// A source that is not stopped goes on being probed, and any of its Pods may be replaced.
+  private void checkScripts() {
+    String scripts =
+        Findings.join(members.stream().flatMap(each -> each.uncheckedScripts().stream()));
+    if (objects.statefulSet() == null && !scripts.isEmpty()) {
+      found.risk(
+          CutOverRisk.UNCHECKED_SOURCE,
+          "The source runs on with parts that are not checked (%s), which may restore a backup or lift the fence; take them out"
+              .formatted(scripts));
     }
   }
 

@@ -33,13 +33,21 @@ public final class SourceSettings {
   private static final int MAX_CHARACTERS = 1 << 18;
 
   private static final String IMAGE = "(.*/)?etcd([:@][^/]*)?";
-  private static final String PROGRAM = "((/usr(/local)?|/opt/bitnami/etcd)?/bin/)?etcd";
+  private static final String BIN = "((/usr(/local)?|/opt/bitnami/etcd)?/bin/)?";
   private static final Pattern REFERENCE = Pattern.compile("\\$\\$|\\$\\(([\\w.-]+)\\)");
   private static final Pattern FLAG = Pattern.compile("(?s)--?([a-z][a-z0-9-]*)(?:=(.*))?");
 
   /// The word after such a flag is not its value.
   private static final String BOOLEAN =
       ".*_(AUTO_TLS|CERT_AUTH|ENABLE_(V2|PPROF|GRPC_GATEWAY)|CORRUPT_CHECK|PRE_VOTE|DEBUG)";
+
+  /// The commands that are known to be harmless. Each may be the whole script of a shell.
+  private static final String SLEEP = "(/bin/)?sleep \\d+";
+
+  private static final String CHOWN = "(/bin/)?chown (-R )?[\\w:]+ [\\w/.-]+";
+  private static final String HEALTH_CHECK =
+      "/opt/bitnami/scripts/etcd/healthcheck\\.sh|(ETCDCTL_API=3 )?%1$setcdctl%2$s endpoint (health|status)%2$s"
+          .formatted(BIN, "( --[\\w=:/.,\\[\\]-]++)*+");
 
   /// The objects of the Pod's namespace. An answer is empty if the object cannot be read.
   public interface Lookup {
@@ -66,11 +74,7 @@ public final class SourceSettings {
     container = container(pod.path("spec"));
     container.path("envFrom").forEach(this::readAll);
     container.path("env").forEach(this::readVariable);
-    readCommand(
-        Stream.of("command", "args")
-            .flatMap(field -> container.path(field).valueStream())
-            .map(word -> expand(word.asText()))
-            .toList());
+    readCommand(words(container).map(this::expand).toList());
     settings.values().removeIf(String::isEmpty);
     // With a file, etcd ignores all else. Bitnami's image writes one from ETCD_CFG_*.
     if (names().stream().anyMatch(name -> name.matches("ETCD_(CONFIG_FILE|CFG_.*)"))) {
@@ -153,22 +157,70 @@ public final class SourceSettings {
     if (!container.path("image").asText().matches(IMAGE)) {
       parts.add("an image that is not named etcd");
     }
-    for (String name : List.of("preStop", "postStart")) {
-      JsonNode hook = container.at("/lifecycle/" + name);
-      if (!hook.isEmpty() && !onlySleeps(hook)) {
-        parts.add("a " + name + " hook");
-      }
+    if (hasHook("preStop")) {
+      parts.add("a preStop hook");
     }
+    parts.addAll(uncheckedScripts());
     if (directories().anyMatch(Optional::isEmpty)) {
       parts.add("the data directory");
     }
     return parts;
   }
 
-  private static boolean onlySleeps(JsonNode hook) {
-    List<String> words = hook.at("/exec/command").valueStream().map(JsonNode::asText).toList();
-    return hook.has("sleep")
-        || String.join(" ", words).matches("((/bin/)?(ba)?sh -c )?(/bin/)?sleep \\d+");
+  /// Those of the [#uncheckedParts] that Kubernetes runs when the Pod starts, or to probe it. An
+  /// init container counts if it can write etcd's data.
+  List<String> uncheckedScripts() {
+    var scripts = new ArrayList<String>();
+    pod.at("/spec/initContainers")
+        .valueStream()
+        .filter(each -> mayWriteData(each) && !runsOnly(each, CHOWN))
+        .forEach(each -> scripts.add("the container " + each.path("name").asText()));
+    if (hasHook("postStart")) {
+      scripts.add("a postStart hook");
+    }
+    for (String kind : List.of("startup", "liveness", "readiness")) {
+      JsonNode exec = container.at("/" + kind + "Probe/exec");
+      if (!exec.isEmpty() && !runsOnly(exec, HEALTH_CHECK)) {
+        scripts.add("the command of a " + kind + " probe");
+      }
+    }
+    return scripts;
+  }
+
+  /// The data may be on any of etcd's volumes if its directory is unknown.
+  private boolean mayWriteData(JsonNode other) {
+    List<JsonNode> volumes =
+        directories()
+            .flatMap(
+                directory -> directory.map(at -> mountsOf(at).stream()).orElseGet(this::mounts))
+            .map(mount -> mount.path("name"))
+            .toList();
+    return other
+        .path("volumeMounts")
+        .valueStream()
+        .anyMatch(
+            mount -> volumes.contains(mount.path("name")) && !mount.path("readOnly").asBoolean());
+  }
+
+  /// A hook that only sleeps does not count.
+  private boolean hasHook(String name) {
+    JsonNode hook = container.at("/lifecycle/" + name);
+    return !hook.isEmpty() && !hook.has("sleep") && !runsOnly(hook.path("exec"), SLEEP);
+  }
+
+  /// Whether a container or an `exec` has this command and no other. Arguments alone would go to an
+  /// unknown entrypoint.
+  private static boolean runsOnly(JsonNode runner, String command) {
+    return !runner.path("command").isEmpty()
+        && String.join(" ", words(runner).toList())
+            .strip()
+            .matches("((/bin/)?(ba)?sh -e?c )?(" + command + ")");
+  }
+
+  private static Stream<String> words(JsonNode runner) {
+    return Stream.of("command", "args")
+        .flatMap(field -> runner.path(field).valueStream())
+        .map(JsonNode::asText);
   }
 
   /// Whether a new Pod is known to lack some of the data.
@@ -315,7 +367,7 @@ public final class SourceSettings {
     if (words.isEmpty()
         || (container.path("command").isEmpty() && words.getFirst().startsWith("-"))) {
       readFlags(words);
-    } else if (words.getFirst().matches(PROGRAM)) {
+    } else if (words.getFirst().matches(BIN + "etcd")) {
       readFlags(words.subList(1, words.size()));
     } else {
       unread.add("a command that is not etcd");

@@ -62,7 +62,7 @@ final class PreflightRulesTest {
       /etcd/readinessProbe/exec/command = [/opt/bitnami/scripts/etcd/healthcheck.sh]
       /etcd/volumeMounts = [{name: data, mountPath: /bitnami/etcd}, {name: e, mountPath: /opt/bitnami/etcd/conf/, subPath: conf}, {name: e, mountPath: /tmp, subPath: tmp}, {name: s, mountPath: /opt/bitnami/etcd/certs/token/, readOnly: true}]
       /set/spec/template/spec/volumes = [{name: e, emptyDir: {}}, {name: s, secret: {secretName: jwt}}]
-      /set/spec/template/spec/initContainers = [{name: volume-permissions, volumeMounts: [{name: data, mountPath: /bitnami/etcd}]}]
+      /set/spec/template/spec/initContainers = [{name: volume-permissions, command: [/bin/bash, -ec, "chown -R 1001:1001 /bitnami/etcd\\n"], volumeMounts: [{name: data, mountPath: /bitnami/etcd}]}]
       /service/spec/ports = [{name: client, port: 2379}, {name: peer, port: 2380}]
       /status/sourceAuthEnabled = true
       """;
@@ -222,6 +222,62 @@ final class PreflightRulesTest {
   void hookThatRunsAtEachRestart_isRejected() {
     assertThat(check("/etcd/lifecycle/postStart/exec/command = [etcdctl, alarm, disarm]"))
         .anyMatch(line -> line.matches("damage.*postStart.*UncheckedSource.*"));
+  }
+
+  @Test
+  void initContainer_needsConsent_onlyIfItMayReplaceTheData() {
+    String init =
+        "/set/spec/template/spec/initContainers = [{name: seed, command: [%s], volumeMounts: [{%s}]}]";
+    for (String command : List.of("etcdutl, snapshot, restore", "sh, -c, 'chown 1 /d;/seed'", "")) {
+      assertThat(check(init.formatted(command, "name: data")))
+          .anyMatch(line -> line.matches("damage.*the container seed.*UncheckedSource.*"));
+    }
+    for (String edits :
+        List.of(
+            init.formatted("/seed", "name: other"),
+            init.formatted("/seed", "name: data, readOnly: true"),
+            init.formatted("chown, -R, '1:1', /data", "name: data"))) {
+      assertThat(source(edits).preflight().rejections()).isEmpty();
+    }
+  }
+
+  @Test
+  void probe_needsConsent_onlyIfItRunsMoreThanAHealthCheck() {
+    for (String kind : List.of("startup", "liveness", "readiness")) {
+      String probe = "/etcd/" + kind + "Probe/exec/command = [%s]";
+      for (String command :
+          List.of("/heal.sh", "etcdctl, alarm, disarm", "sh, -c, 'etcdctl endpoint health||/a'")) {
+        assertThat(check(probe.formatted(command)))
+            .anyMatch(line -> line.matches("damage.*a " + kind + " probe.*UncheckedSource.*"));
+      }
+      for (String command :
+          List.of(
+              "/usr/local/bin/etcdctl, endpoint, status, --cluster",
+              "/bin/sh, -ec, 'ETCDCTL_API=3 etcdctl --endpoints=http://[::1]:2379 endpoint health'")) {
+        assertThat(source(probe.formatted(command)).preflight().rejections()).isEmpty();
+      }
+    }
+  }
+
+  @Test
+  void sourceThatRunsOn_needsConsentForWhatMayLiftItsFence() {
+    String edits =
+        """
+        /cutOver/statefulSetRef = null
+        /pod/metadata = {name: etcd-0, labels: {app: etcd}}
+        /pod/spec/containers = [{image: etcd, name: etcd, args: [--data-dir=/data], volumeMounts: [{name: data, mountPath: /data}]}]
+        """;
+    assertThat(source(edits).preflight().rejections()).isEmpty();
+    for (String script :
+        List.of(
+            "/pod/spec/initContainers = [{name: seed, volumeMounts: [{name: data}]}]",
+            "/pod/spec/containers/0/readinessProbe/exec/command = [/heal.sh]",
+            "/pod/spec/containers/0/lifecycle/postStart/exec/command = [/heal.sh]")) {
+      assertThat(source(edits + script).preflight().rejections())
+          .singleElement()
+          .asString()
+          .contains("lift the fence", "UncheckedSource");
+    }
   }
 
   @Test
