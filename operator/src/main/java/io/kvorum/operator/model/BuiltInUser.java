@@ -1,5 +1,6 @@
 package io.kvorum.operator.model;
 
+import io.kvorum.node.net.users.ManagedUsers;
 import java.util.Locale;
 
 /// The users that a cluster has without a StoreUser. All have the role root.
@@ -11,10 +12,7 @@ public enum BuiltInUser {
   /// For Jobs, if the members have no admin port.
   BACKUP;
 
-  /// No StoreUser's name may begin with this.
-  public static final String RESERVED = "kvorum-";
-
   public String username() {
-    return this == ROOT ? "root" : RESERVED + name().toLowerCase(Locale.ROOT);
+    return this == ROOT ? "root" : ManagedUsers.RESERVED + name().toLowerCase(Locale.ROOT);
   }
 }

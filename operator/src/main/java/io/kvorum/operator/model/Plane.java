@@ -1,5 +1,6 @@
 package io.kvorum.operator.model;
 
+import io.kvorum.node.net.users.ManagedUsers;
 import java.util.Locale;
 
 /// Peer traffic or client traffic. Each has its own certificates, so that a client cannot
@@ -29,7 +30,7 @@ public enum Plane {
   /// The CN of the members' certificate. It is no user's name, so a server's key has no
   /// permissions.
   public String commonName() {
-    return this == CLIENT ? BuiltInUser.RESERVED + "member" : "member";
+    return this == CLIENT ? ManagedUsers.RESERVED + "member" : "member";
   }
 
   /// Puts the plane's field before a message.

@@ -5,9 +5,9 @@ import io.fabric8.kubernetes.api.model.ContainerStatus;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.kvorum.crds.BootstrapSpec;
 import io.kvorum.crds.StoreClusterSpec;
+import io.kvorum.node.net.users.ManagedUsers;
 import io.kvorum.operator.jobs.CtlJob;
 import io.kvorum.operator.members.PodMapper;
-import io.kvorum.operator.model.BuiltInUser;
 import io.kvorum.operator.model.ObservedStandby.Agent;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.objects.ClusterObjects;
@@ -41,7 +41,7 @@ final class AgentPods {
             source.job(),
             List.of("migrate", "follow", String.join(",", source.endpoints())));
     job.reach(source);
-    job.connectToAdminPorts(members, BuiltInUser.RESERVED + "import", PodTemplate.IMPORT_PASSWORD);
+    job.connectToAdminPorts(members, ManagedUsers.RESERVED + "import", PodTemplate.IMPORT_PASSWORD);
     // An agent claims no volume unasked: it may have to lift a fence, so it must always start.
     job.flag("work-dir", CtlJob.WORK_DIR);
     return job;

@@ -3,6 +3,7 @@ package io.kvorum.operator.users;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.kvorum.node.client.ErrorType;
+import io.kvorum.node.net.users.ManagedUsers;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.AuthRoleListRequest;
 import io.kvorum.node.proto.etcd.AuthStatusRequest;
@@ -95,7 +96,7 @@ final class AccountCalls {
               .setName(name)
               .setPasswordRevision(
                   accounts.getEnabled() ? now.getEpochSecond() / CHECK_SECONDS : 0);
-      if (UserRules.isReserved(name)) {
+      if (ManagedUsers.isReserved(name)) {
         user.addAllRoles(
             stores
                 .call(

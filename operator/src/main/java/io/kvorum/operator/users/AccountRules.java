@@ -1,6 +1,7 @@
 package io.kvorum.operator.users;
 
 import com.google.protobuf.Message;
+import io.kvorum.node.net.users.ManagedUsers;
 import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.etcd.AuthDisableRequest;
 import io.kvorum.node.proto.etcd.AuthEnableRequest;
@@ -91,7 +92,7 @@ public final class AccountRules {
 
   /// Whether a user must be added again to get or lose its password. Built-in users must stay.
   private static boolean isOfOtherKind(ListedUser user, ObservedCredentials.Usable wanted) {
-    return !UserRules.isReserved(user.getName())
+    return !ManagedUsers.isReserved(user.getName())
         && user.getNoPassword() != (wanted.password() == null);
   }
 

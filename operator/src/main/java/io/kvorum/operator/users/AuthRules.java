@@ -135,12 +135,12 @@ public final class AuthRules {
   /// Built-in users have no owner in a backup of upstream etcd.
   private static Stream<String> revocable(StoredAccounts store, Set<BuiltInUser> builtIn) {
     return Stream.concat(
-            store.managed(),
-            Stream.of(BuiltInUser.values())
+            store.managed().filter(store::isRevocable),
+            Stream.of(BuiltInUser.OPERATOR, BuiltInUser.BACKUP)
                 .map(BuiltInUser::username)
                 .filter(store.users()::containsKey))
         .distinct()
-        .filter(name -> !name.equals(BuiltInUser.ROOT.username()) && !isAmong(builtIn, name));
+        .filter(name -> !isAmong(builtIn, name));
   }
 
   private static boolean isAmong(Set<BuiltInUser> builtIn, String name) {
@@ -151,14 +151,11 @@ public final class AuthRules {
   /// revoked: all after a restore, and otherwise those of a tenant that is not in force.
   public static Optional<Finding> undeclared(
       StoredAccounts store, Set<BuiltInUser> builtIn, boolean isRestored) {
-    String root = BuiltInUser.ROOT.username();
     List<String> names =
         store.users().values().stream()
             .filter(user -> isRestored || isOfFormerTenant(store, user))
             .map(ListedUser::getName)
-            .filter(
-                name -> name.equals(root) || !store.isManaged(StoredAccounts.withoutRotation(name)))
-            .filter(name -> !isAmong(builtIn, name))
+            .filter(name -> !store.isRevocable(name) && !isAmong(builtIn, name))
             .toList();
     return names.isEmpty() || !store.enabled()
         ? Optional.empty()
@@ -262,8 +259,8 @@ public final class AuthRules {
     }
     var changes = new ArrayList<AccountRules.Change>();
     if (seen.closed()) {
-      // A new store has no user whose clients could be waiting. Without the admin port no user is
-      // verified, and the members are open meanwhile.
+      // A new store has no user whose clients could be waiting. Without the admin port the
+      // restore's Job has left out the revocable users, and only their roles remain.
       if (seen.settings().hasAdminPort()
           && users.declared().stream()
               .filter(name -> !users.verified().contains(name))

@@ -1,5 +1,6 @@
 package io.kvorum.operator.users;
 
+import io.kvorum.node.net.users.ManagedUsers;
 import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.tenancy.TenantLimits;
 import java.util.List;
@@ -18,7 +19,7 @@ public record Grant(
     List<Permission> permissions,
     @Nullable String tenant) {
   /// The operator's roles begin with these. A user's role has the owner of all its rotations.
-  static final String USER_ROLE = "kvorum:user:";
+  static final String USER_ROLE = ManagedUsers.ROLE;
 
   static final String TENANT_ROLE = "kvorum:tenant:";
 

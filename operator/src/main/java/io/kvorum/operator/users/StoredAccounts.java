@@ -1,6 +1,7 @@
 package io.kvorum.operator.users;
 
 import io.kvorum.node.net.tls.CertificateRole;
+import io.kvorum.node.net.users.ManagedUsers;
 import io.kvorum.node.proto.tenancy.AccountsResponse;
 import io.kvorum.node.proto.tenancy.ListedRole;
 import io.kvorum.node.proto.tenancy.ListedUser;
@@ -34,14 +35,8 @@ public record StoredAccounts(
     return Stream.concat(
             Stream.ofNullable(users.get(name)),
             users.subMap(name + "~0", name + "~:").values().stream()
-                .filter(user -> withoutRotation(user.getName()).equals(name)))
+                .filter(user -> ManagedUsers.withoutRotation(user.getName()).equals(name)))
         .toList();
-  }
-
-  /// Built-in users have no rotations.
-  static String withoutRotation(String username) {
-    String name = username.replaceFirst("~[0-9]+$", "");
-    return UserRules.isReserved(name) ? username : name;
   }
 
   /// What follows the prefix in the names of roles.
@@ -72,13 +67,18 @@ public record StoredAccounts(
     return !owner(name).isEmpty();
   }
 
+  boolean isRevocable(String username) {
+    return ManagedUsers.isRevocable(username, name -> !role(name).getOwner().isEmpty());
+  }
+
   /// The managed names, without the numbers of rotations.
   Stream<String> managed() {
     return suffixes(Grant.USER_ROLE).stream().filter(this::isManaged);
   }
 
   Stream<ListedUser> unmanaged() {
-    return users.values().stream().filter(user -> !isManaged(withoutRotation(user.getName())));
+    return users.values().stream()
+        .filter(user -> !isManaged(ManagedUsers.withoutRotation(user.getName())));
   }
 
   Set<String> rolesOfUnmanaged() {

@@ -8,10 +8,10 @@ import io.kvorum.crds.StoreUserSpec;
 import io.kvorum.crds.StoreUserStatus;
 import io.kvorum.node.net.time.GoDuration;
 import io.kvorum.node.net.tls.CertificateRole;
+import io.kvorum.node.net.users.ManagedUsers;
 import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.tenancy.ListedUser;
 import io.kvorum.node.proto.tenancy.TenantLimits;
-import io.kvorum.operator.model.BuiltInUser;
 import io.kvorum.operator.model.Plane;
 import java.time.Duration;
 import java.time.Instant;
@@ -91,7 +91,7 @@ public final class UserRules {
     return users
         .filter(user -> !user.isMarkedForDeletion())
         .map(UserRules::name)
-        .filter(name -> !isReserved(name))
+        .filter(name -> !ManagedUsers.isReserved(name))
         .collect(Collectors.toSet());
   }
 
@@ -121,11 +121,6 @@ public final class UserRules {
 
   private static boolean isOfTenant(StoreUser user) {
     return !user.clusterNamespace().equals(user.getMetadata().getNamespace());
-  }
-
-  static boolean isReserved(String name) {
-    return name.equals(BuiltInUser.ROOT.username())
-        || (name.startsWith(BuiltInUser.RESERVED) && !name.contains("/"));
   }
 
   /// Whether the store records this object as the owner of the user.
@@ -302,7 +297,7 @@ public final class UserRules {
               "StoreCluster %s in namespace %s does not allow this namespace; ask its owner for a valid entry in spec.auth.tenants"
                   .formatted(seen.settings().naming().cluster(), user.clusterNamespace()));
     }
-    if (isReserved(name)) {
+    if (ManagedUsers.isReserved(name)) {
       return because(
           Reason.INVALID_USER,
           "the name %s is reserved; create a StoreUser with another spec.username".formatted(name));

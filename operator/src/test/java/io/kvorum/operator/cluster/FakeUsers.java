@@ -2,6 +2,7 @@ package io.kvorum.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
@@ -13,6 +14,7 @@ import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.crds.StoreUserSpec;
 import io.kvorum.crds.StoreUserStatus;
+import io.kvorum.node.net.users.ManagedUsers;
 import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.etcd.AuthDisableRequest;
 import io.kvorum.node.proto.etcd.AuthEnableRequest;
@@ -54,6 +56,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -74,7 +77,8 @@ public final class FakeUsers {
     RESTORED_STORE_IS_OPEN,
     UNDECLARED_USERS_ARE_NOT_NAMED,
     CACHE_IS_TRUSTED,
-    IMPORT_KEEPS_OWNERS
+    IMPORT_KEEPS_OWNERS,
+    JOB_KEEPS_ROTATIONS
   }
 
   /// The accounts in a backup, with the password of each user.
@@ -320,6 +324,35 @@ public final class FakeUsers {
   void restoreIntoOpenPod(Backup backup) {
     podAwaitsAuth = false;
     restore(new Backup(false, backup.users(), backup.roles(), backup.passwords()));
+  }
+
+  /// The members have no admin port, so they serve at once what the restore's Job has left, and
+  /// upstream etcd forgets the owners. So exactly root and the users that are not adopted yet must
+  /// be left. The simulation goes on as if peer TLS were turned on then.
+  void restoreWithoutAdminPort(Backup backup) {
+    Predicate<String> hasOwner =
+        role ->
+            !backup
+                .roles()
+                .getOrDefault(role, ListedRole.getDefaultInstance())
+                .getOwner()
+                .isEmpty();
+    Predicate<String> stays =
+        name ->
+            !ManagedUsers.isRevocable(name, hasOwner)
+                || (bugs.contains(Bug.JOB_KEEPS_ROTATIONS) && name.contains("~"));
+    restore(
+        new Backup(
+            backup.enabled(),
+            Maps.filterKeys(backup.users(), stays::test),
+            backup.roles(),
+            Maps.filterKeys(backup.passwords(), stays::test)));
+    Set<String> expected = new HashSet<>(Set.of("root", IMPORTED, OF_UNLISTED));
+    Stream.of("app", OF_TENANT)
+        .filter(name -> hasForeignUsers && role("kvorum:user:" + name).getOwner().isEmpty())
+        .forEach(expected::add);
+    expected.retainAll(backup.users().keySet());
+    assertThat(users.keySet()).as("the users that nobody can revoke").isEqualTo(expected);
   }
 
   /// The store gets the accounts of a source that another operator manages.

@@ -34,7 +34,8 @@ final class UserSimulationTest {
     "RESTORED_STORE_IS_OPEN, works again",
     "UNDECLARED_USERS_ARE_NOT_NAMED, works again",
     "CACHE_IS_TRUSTED, the declared user",
-    "IMPORT_KEEPS_OWNERS, an unmanaged user is changed"
+    "IMPORT_KEEPS_OWNERS, an unmanaged user is changed",
+    "JOB_KEEPS_ROTATIONS, nobody can revoke"
   })
   void plantedBug_isFound(FakeUsers.Bug bug, String message) {
     assertThatThrownBy(() ->
@@ -64,10 +65,11 @@ final class UserSimulationTest {
           }
         };
     for (int events = 0; events < 60; events++) {
-      switch (random.nextInt(15)) {
+      switch (random.nextInt(16)) {
         case 0 -> backups.add(users.save());
         case 1 -> users.restore(backups.get(random.nextInt(backups.size())));
         case 2 -> users.restoreIntoOpenPod(backups.get(random.nextInt(backups.size())));
+        case 3 -> users.restoreWithoutAdminPort(backups.get(random.nextInt(backups.size())));
         default -> users.disturb(random);
       }
       if (hasUnlisted && random.nextInt(6) == 0) {

@@ -19,6 +19,7 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.crds.StoreUserSpec;
 import io.kvorum.crds.StoreUserStatus;
+import io.kvorum.node.net.users.ManagedUsers;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.AuthRoleAddRequest;
 import io.kvorum.node.proto.etcd.AuthRoleAddResponse;
@@ -562,7 +563,7 @@ final class UserStatusesTest {
       otherRoles.forEach(role -> accounts.addRolesBuilder().setName(role));
       for (String name : passwords.keySet()) {
         List<String> roles =
-            UserRules.isReserved(name) ? List.of("root", Grant.USER_ROLE + name) : List.of(ROLE);
+            ManagedUsers.isReserved(name) ? List.of("root", Grant.USER_ROLE + name) : List.of(ROLE);
         accounts.addUsersBuilder().setName(name).addAllRoles(roles);
       }
       reply(answer, accounts.build());

@@ -3,8 +3,8 @@ package io.kvorum.node.datadir.offline;
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.auth.AuthRole;
-import io.kvorum.node.core.kv.auth.OperatorRoles;
 import io.kvorum.node.core.kv.auth.User;
+import io.kvorum.node.net.users.ManagedUsers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,8 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /// What a restore changes in the accounts for members that have no admin port.
 ///
-/// @param dropsManaged whether the users that have an owner are left out. Such members support no
-///   StoreUsers, and upstream etcd would forget the owners.
+/// @param dropsManaged whether the users that [ManagedUsers] calls revocable are left out
 /// @param passwordFile the operator's. With it, authentication is enabled, and each built-in user
 ///   has that password until the operator sets the declared one. etcd's health check needs root.
 public record OperatorAccounts(boolean dropsManaged, @Nullable Path passwordFile) {
@@ -30,13 +29,13 @@ public record OperatorAccounts(boolean dropsManaged, @Nullable Path passwordFile
   private static final int BCRYPT_COST = 10;
 
   Accounts.Copy applyTo(Accounts.Copy saved) {
-    Set<String> dropped =
+    Set<String> owned =
         saved.roles().stream()
-            .filter(role -> dropsManaged && !role.owner().isEmpty())
+            .filter(role -> !role.owner().isEmpty())
             .map(AuthRole::name)
             .collect(Collectors.toSet());
     var users = new ArrayList<>(saved.users());
-    users.removeIf(user -> !user.name().equals(Accounts.ROOT) && dropped.contains(ownRole(user)));
+    users.removeIf(user -> dropsManaged && ManagedUsers.isRevocable(user.name(), owned::contains));
     if (passwordFile != null) {
       String hash = hash(passwordFile);
       users.removeIf(user -> BUILT_IN.contains(user.name()));
@@ -46,12 +45,6 @@ public record OperatorAccounts(boolean dropsManaged, @Nullable Path passwordFile
         ? saved
         : new Accounts.Copy(
             saved.enabled() || passwordFile != null, saved.revision() + 1, users, saved.roles());
-  }
-
-  /// A user shares it with its rotations. Built-in users have none.
-  private static String ownRole(User user) {
-    String name = user.name().replaceFirst("~[0-9]+$", "");
-    return OperatorRoles.USER + (BUILT_IN.contains(name) ? user.name() : name);
   }
 
   private static String hash(Path passwordFile) {

@@ -1,0 +1,38 @@
+package io.kvorum.node.net.users;
+
+import java.util.function.Predicate;
+
+/// Tells which users an operator manages, and may revoke.
+///
+/// A restore has one rule: a revocable user is deleted before the first client is served, unless it
+/// was verified against its StoreUser. With an admin port, the members stay closed for that.
+/// Without one, no user can be verified, so the restore's Job leaves out all revocable users.
+public final class ManagedUsers {
+  /// A user's own role begins with this. It has the owner of the user and of all its rotations.
+  public static final String ROLE = "kvorum:user:";
+
+  /// The names of the operator's own users begin with this.
+  public static final String RESERVED = "kvorum-";
+
+  private static final String ROOT = "root";
+
+  private ManagedUsers() {}
+
+  /// Whether the user has an owner, and is not root, which authentication needs.
+  ///
+  /// @param hasOwner tests the name of a role
+  public static boolean isRevocable(String username, Predicate<String> hasOwner) {
+    return !username.equals(ROOT) && hasOwner.test(ROLE + withoutRotation(username));
+  }
+
+  /// The name that a user shares with its rotations. Reserved names have none.
+  public static String withoutRotation(String username) {
+    String name = username.replaceFirst("~[0-9]+$", "");
+    return isReserved(name) ? username : name;
+  }
+
+  /// Whether no StoreUser may have this name.
+  public static boolean isReserved(String name) {
+    return name.equals(ROOT) || (name.startsWith(RESERVED) && !name.contains("/"));
+  }
+}
