@@ -56,9 +56,6 @@ public final class CertificateObserver {
   private volatile @Nullable Secrets secrets;
   private CertificateState found = CertificateState.NONE;
 
-  /// False if the members were seen to ask no client for a certificate.
-  private boolean mayAdmitClients;
-
   /// The certificate for clients that no member was seen to lack.
   private @Nullable String arrived;
 
@@ -81,8 +78,6 @@ public final class CertificateObserver {
     spec = settings.spec();
     lastChecked = now;
     secrets = read;
-    mayAdmitClients =
-        pods.isEmpty() || pods.stream().anyMatch(MemberArguments::asksClientsForCertificates);
     try {
       found =
           Stream.of(Plane.values())
@@ -117,7 +112,7 @@ public final class CertificateObserver {
     Secrets read = Objects.requireNonNull(secrets);
     invalidate();
     return new CertificateSteps(
-        plane -> new PlaneSecrets(client, settings, read, plane, lastChecked), mayAdmitClients);
+        plane -> new PlaneSecrets(client, settings, read, plane, lastChecked));
   }
 
   /// The TLS files of a client: the CAs and, if the operator has the CA's key, a certificate. Any
@@ -184,7 +179,8 @@ public final class CertificateObserver {
     return new CertificateState(
         planes,
         fault == null ? null : of.plane().about(fault),
-        fault(of, bundle, List.of()).isEmpty(),
+        // A new Pod would admit the clients of the bundle's CA, and the right one cannot be copied.
+        fault(of, bundle, List.of()).isEmpty() && (fault == null || !of.hasUnchosenClients(bundle)),
         bundle.pem("ca.crt"),
         CertificateCheck.expiry(bundle).map(end -> Map.of(of.plane(), end)).orElse(Map.of()));
   }

@@ -25,11 +25,8 @@ import org.jspecify.annotations.Nullable;
 /// Performs the steps of [TlsRotationRules]. A Secret is written only if it is still as observed.
 public final class CertificateSteps {
   private final Function<Plane, PlaneSecrets> planes;
-  private final boolean mayAdmitClients;
 
-  /// @param mayAdmitClients if false, a former CA has no clients, and an overlap would let them in
-  CertificateSteps(Function<Plane, PlaneSecrets> planes, boolean mayAdmitClients) {
-    this.mayAdmitClients = mayAdmitClients;
+  CertificateSteps(Function<Plane, PlaneSecrets> planes) {
     this.planes = planes;
   }
 
@@ -89,9 +86,9 @@ public final class CertificateSteps {
   }
 
   /// The write that brings in a new CA also notes the overlap, so no crash can separate the two.
-  private void writeBundle(PlaneSecrets of, Certificates content, boolean beginsOverlap)
+  private static void writeBundle(PlaneSecrets of, Certificates content, boolean beginsOverlap)
       throws CertificateException {
-    of.secrets().write(content, null, beginsOverlap && mayAdmitClients ? of.now() : null);
+    of.secrets().write(content, null, beginsOverlap ? of.now() : null);
     if (!of.secrets().isStored(content, null)) {
       throw changed(content);
     }
@@ -131,7 +128,7 @@ public final class CertificateSteps {
       }
       bundle = bundle.with(key, both.toString());
     }
-    return bundle;
+    return of.hasUnchosenClients(bundle) ? of.withClientTrust(bundle) : bundle;
   }
 
   /// The message of a rejection; a transient error is thrown again. The administrator may have

@@ -65,7 +65,24 @@ record PlaneSecrets(
 
   Certificates copyOfSource() throws GeneralSecurityException {
     Certificates copy = source().in(plane.bundle(settings.naming()));
-    return plane == Plane.PEER ? copy : copy.with(PodTemplate.CLIENT_CA, clientAuthorities());
+    return plane == Plane.PEER ? copy : withClientTrust(copy);
+  }
+
+  /// The bundle with exactly the clients that the spec admits.
+  Certificates withClientTrust(Certificates bundle) throws GeneralSecurityException {
+    return bundle
+        .with(PodTemplate.CLIENT_CA, clientAuthorities())
+        .with(Secrets.ADMITS_CLIENTS, Boolean.toString(settings.asksForCertificates(plane)));
+  }
+
+  private static boolean admitsClients(Certificates bundle) {
+    return Boolean.parseBoolean(bundle.pem(Secrets.ADMITS_CLIENTS));
+  }
+
+  /// Whether the spec begins to admit clients of a separate CA, and the bundle is from before that.
+  /// Nobody has chosen to admit clients of its CAs.
+  boolean hasUnchosenClients(Certificates bundle) {
+    return settings.asksForCertificates(plane) && !admitsOwnCertificate() && !admitsClients(bundle);
   }
 
   private String clientAuthorities() throws GeneralSecurityException {
@@ -166,9 +183,10 @@ record PlaneSecrets(
     return !holdsBack() && hasFormerClients();
   }
 
-  /// A renewed CA has the same key, so its clients stay trusted.
+  /// A renewed CA has the same key, so its clients stay trusted. A CA that admitted nobody has no
+  /// clients, and an overlap would let them in.
   private boolean hasFormerClients() throws GeneralSecurityException {
-    if (plane == Plane.PEER || !settings.asksForCertificates(plane)) {
+    if (!admitsClients(bundle()) || !settings.asksForCertificates(plane)) {
       return false;
     }
     List<PublicKey> wanted =

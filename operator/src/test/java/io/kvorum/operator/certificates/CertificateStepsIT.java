@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
+import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.PodResource;
@@ -80,6 +81,10 @@ final class CertificateStepsIT {
     return client.pods().inNamespace("default").withName("demo-1");
   }
 
+  private List<Pod> pods() {
+    return client.pods().inNamespace("default").list().getItems();
+  }
+
   /// The Pod gets an address at which nobody answers.
   private void silencePod() {
     pod().edit(pod -> pod.edit().withNewStatus().withPodIP("127.255.255.254").endStatus().build());
@@ -94,13 +99,13 @@ final class CertificateStepsIT {
     for (int steps = 0; step(settings, time); steps++) {
       assertThat(steps).isLessThan(MOST_STEPS);
     }
-    return new CertificateObserver(client, () -> 1).observe(settings, List.of(pod().get()), time);
+    return new CertificateObserver(client, () -> 1).observe(settings, pods(), time);
   }
 
   /// Takes the next step, and returns whether there was one.
   private boolean step(ClusterSettings settings, Instant time) {
     var observer = new CertificateObserver(client, () -> 1);
-    ObservedState observed = Demo.observed(observer.observe(settings, List.of(pod().get()), time));
+    ObservedState observed = Demo.observed(observer.observe(settings, pods(), time));
     Optional<Step> next =
         TlsRotationRules.next(new Situation(settings.desired(), observed)).findFirst();
     next.ifPresent(step ->
@@ -348,19 +353,76 @@ final class CertificateStepsIT {
         .contains("needs the engine Kvorum");
   }
 
-  @Test
-  void authorityThatAdmittedNobody_getsNoOverlap() throws Exception {
+  @ParameterizedTest(name = "hibernates: {0}")
+  @ValueSource(booleans = {false, true})
+  void authorityThatAdmittedNobody_isNeverTrustedBesideASeparateOne(boolean hibernates)
+      throws Exception {
     Certificates own = issued(HOSTS);
     secret("own", own);
     secret("clients", issued(HOSTS));
-    String before = GIVEN.formatted(", clientAuth: None");
+    runWith(GIVEN.formatted(", clientAuth: None"), hibernates);
+
+    while (step(settings(SEPARATE), now)) {
+      assertThat(admits(read(FOR_CLIENTS), own)).isFalse();
+    }
+
+    assertThat(admits(read(FOR_CLIENTS), read("clients"))).isTrue();
+  }
+
+  @ParameterizedTest(name = "clientAuth: {0}")
+  @ValueSource(strings = {"None", "Optional", "Required"})
+  void hibernatedCluster_givesAnOverlap_onlyIfItAskedForCertificates(String before)
+      throws Exception {
+    Certificates old = issued(HOSTS);
+    secret("own", old);
+    runWith(GIVEN.formatted(", clientAuth: " + before), true);
+    secret("own", issued(HOSTS));
+
+    keep(GIVEN.formatted(""), 0);
+
+    assertThat(admits(read(FOR_CLIENTS), old)).isEqualTo(!before.equals("None"));
+  }
+
+  @Test
+  void missingAuthorityOfClients_keepsMembersFromAskingForCertificates() throws Exception {
+    secret("own", issued(HOSTS));
+    runWith(GIVEN.formatted(", clientAuth: None"), false);
+    assertThat(keep(SEPARATE, 0).usable()).isFalse();
+
+    secret("clients", issued(HOSTS));
+    assertThat(keep(SEPARATE, 0).usable()).isTrue();
+    client.secrets().inNamespace("default").withName("clients").delete();
+    assertThat(keep(SEPARATE, 0).usable()).isTrue();
+  }
+
+  private void runWith(String tls, boolean hibernates) {
     pod().delete();
-    client.resource(Demo.pod(settings(before))).create();
-    keep(before, 0);
+    client.resource(Demo.pod(settings(tls))).create();
+    keep(tls, 0);
+    if (hibernates) {
+      pod().delete();
+    }
+  }
 
-    keep(SEPARATE, 0);
+  @ParameterizedTest
+  @ValueSource(strings = {"Serve", "HoldBack"})
+  void overlapOfZero_endsTrustInReplacedAndRemovedAuthorities_forGood(String newIssuer)
+      throws Exception {
+    String tls = GIVEN.formatted(", caOverlap: %s, newIssuer: " + newIssuer);
+    Certificates replaced = issued(HOSTS);
+    Certificates removed = issued(HOSTS);
+    Certificates own = issued(HOSTS);
+    secret("own", replaced);
+    keep(tls.formatted("168h"), 0);
+    secret("own", own.with("ca.crt", own.pem("ca.crt") + removed.pem("ca.crt")));
+    keep(tls.formatted("168h"), 0);
+    secret("own", own);
+    assertThat(overlap(tls.formatted("168h"), now)).isPresent();
 
-    assertThat(admits(read(FOR_CLIENTS), own)).isFalse();
+    for (String time : List.of("0s", "168h")) {
+      assertThat(overlap(tls.formatted(time), now)).isEmpty();
+      assertThat(read(FOR_CLIENTS).chain(PodTemplate.CLIENT_CA)).isEqualTo(own.chain("ca.crt"));
+    }
   }
 
   /// The issuers of members and of clients are replaced at any step of an earlier rotation.
@@ -394,7 +456,10 @@ final class CertificateStepsIT {
     keep(tls, -9);
     assertThat(read(FOR_CLIENTS))
         .isEqualTo(
-            read("own").in(FOR_CLIENTS).with(PodTemplate.CLIENT_CA, read(issuer).pem("ca.crt")));
+            read("own")
+                .in(FOR_CLIENTS)
+                .with(PodTemplate.CLIENT_CA, read(issuer).pem("ca.crt"))
+                .with(Secrets.ADMITS_CLIENTS, "true"));
   }
 
   @Test
