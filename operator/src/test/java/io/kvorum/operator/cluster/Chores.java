@@ -10,6 +10,7 @@ import io.kvorum.crds.StoreUserSpec;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.MaintenanceWindow;
+import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.model.Scheme;
 import java.time.DayOfWeek;
 import java.time.Duration;
@@ -50,6 +51,7 @@ final class Chores {
           memberEdits,
           new Chore("tls: encrypt between members", this::encryptPeers),
           new Chore("tls: get a new CA", () -> sim().certificates.deleteAuthority()),
+          new Chore("tls: a Secret whose issuer has a new key", this::changeIssuer),
           new Chore("space: raise the quota", this::raiseQuota),
           new Chore("sizing: another storage class", this::changeStorageClass),
           new Chore("data: another retention policy", this::changeRetention),
@@ -136,6 +138,12 @@ final class Chores {
 
   private void encryptPeers() {
     newTemplate(Scheme.HTTPS);
+  }
+
+  private void changeIssuer() {
+    if (sim().certificates.plane == Plane.CLIENT) {
+      sim().certificates.changeIssuer();
+    }
   }
 
   private void newTemplate(Scheme scheme) {
@@ -292,7 +300,7 @@ final class Chores {
 
   // ---- backups
 
-  private void editSchedule() {
+  void editSchedule() {
     world.backups.apply(
         Serialization.unmarshal(
             """

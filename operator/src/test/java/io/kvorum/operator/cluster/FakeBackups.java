@@ -83,6 +83,12 @@ final class FakeBackups {
     wakeAt = Collections.min(List.of(wakeAt, world.now.plus(settings.deltaInterval())));
   }
 
+  /// A promotion raises the revision. The schedule sees that when it next looks.
+  void bumpTo(long revision) {
+    cluster.data = new FakeBucket.Data(cluster.data.writes(), revision, cluster.data.savedAt());
+    wakeAt = Collections.min(List.of(wakeAt, world.now.plus(Duration.ofMinutes(1))));
+  }
+
   /// Follows the simulation, and runs the Job that is due.
   void step() {
     if ((world.now.isBefore(wakeAt) && seenId.equals(world.clusterId())) || !world.hasQuorum()) {

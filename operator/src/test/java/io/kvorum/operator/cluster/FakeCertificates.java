@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 /// its CA. Kubelets deliver the bundle late, each at its own time.
 ///
 /// Invariant: any two running members trust each other, and so do each of them and each
-/// application.
+/// application. With another issuer, members admit its former clients for the overlap, and serve
+/// its current ones as soon as the cluster is ready.
 final class FakeCertificates {
   private static final int NONE = 0;
 
@@ -54,11 +55,41 @@ final class FakeCertificates {
   /// Only the client plane has applications.
   Plane plane = Plane.PEER;
 
+  /// Whether the source is the Secret of another issuer, who also makes the applications' files.
+  private boolean hasIssuer;
+
+  /// Until when the clients of each CA that the issuer has replaced must be admitted.
+  private final Map<Integer, Instant> formerClients = new HashMap<>();
+
   FakeCertificates(FakeKubernetes kubernetes) {
     this.kubernetes = kubernetes;
   }
 
+  /// The client plane gets the source `Secret`, or its issuer gives its CA a new key.
+  void changeIssuer() {
+    if (bundle != null) {
+      formerClients.put(bundle.shown(), now.plus(OVERLAP));
+    }
+    hasIssuer = true;
+    applicationSecret = null;
+    authority = ++authorities;
+    certificate = authority;
+    kubernetes.stateVersion++;
+  }
+
+  /// Checks that applications with the issuer's current files can connect.
+  void requireCurrentFilesWork() {
+    if (hasIssuer) {
+      assertThat(running())
+          .as("the members serve applications with the current files of CA %d", authority)
+          .allMatch(one -> one.shown() == authority && one.trusted().contains(authority));
+    }
+  }
+
   void deleteAuthority() {
+    if (hasIssuer) {
+      return;
+    }
     authority = NONE;
     kubernetes.stateVersion++;
   }
@@ -91,11 +122,14 @@ final class FakeCertificates {
                     : new Mount(
                         current,
                         now.plusSeconds(30 + Math.floorMod(pod.uid.hashCode() * 17, 60)))));
-    List<Bundle> running =
-        kubernetes.pods.values().stream()
-            .filter(pod -> pod.running)
-            .map(pod -> Objects.requireNonNull(mounts.get(pod.uid)).bundle())
-            .toList();
+    if (hasIssuer) {
+      formerClients.values().removeIf(until -> !now.isBefore(until));
+      assertThat(current.trusted())
+          .as("the members admit the clients of former CAs")
+          .containsAll(formerClients.keySet());
+      return;
+    }
+    List<Bundle> running = running();
     assertThat(
             running.stream()
                 .allMatch(one ->
@@ -118,6 +152,13 @@ final class FakeCertificates {
                 one.trusted().contains(loaded.shown()) && loaded.trusted().contains(one.shown()));
       }
     }
+  }
+
+  private List<Bundle> running() {
+    return kubernetes.pods.values().stream()
+        .filter(pod -> pod.running)
+        .map(pod -> Objects.requireNonNull(mounts.get(pod.uid)).bundle())
+        .toList();
   }
 
   CertificateState observe() {
@@ -147,13 +188,15 @@ final class FakeCertificates {
   private CertificateState.Bundle compare(Bundle stored) {
     boolean shows = stored.shown() == authority;
     boolean equal = stored.equals(source());
+    // Nobody presents another issuer's certificate to the members before they do.
+    boolean waits = hasIssuer ? shows : !equal;
     List<String> behind =
         kubernetes.pods.entrySet().stream()
-            .filter(named -> !equal && !named.getValue().terminating && named.getValue().mounted)
+            .filter(named -> waits && !named.getValue().terminating && named.getValue().mounted)
             .filter(named -> {
               Mount mount = mounts.get(named.getValue().uid);
               return mount == null
-                  || !named.getValue().running
+                  || (!named.getValue().running && !hasIssuer)
                   || (shows
                       ? mount.bundle().shown() != authority
                       : !mount.bundle().trusted().contains(authority));
@@ -166,7 +209,7 @@ final class FakeCertificates {
         equal,
         behind,
         behind.stream().filter(name -> !stored.equals(refreshed.get(name))).toList(),
-        plane == Plane.PEER || application(stored).equals(applicationSecret),
+        plane == Plane.PEER || hasIssuer || application(stored).equals(applicationSecret),
         overlap(stored));
   }
 
@@ -186,6 +229,13 @@ final class FakeCertificates {
   }
 
   private CertificateState.Overlap overlap(Bundle stored) {
+    if (hasIssuer) {
+      return overlapSince != null
+              && now.isBefore(overlapSince.plus(OVERLAP))
+              && !stored.equals(source())
+          ? new CertificateState.Overlap.Retaining(overlapSince.plus(OVERLAP))
+          : new CertificateState.Overlap.None();
+    }
     if (plane == Plane.PEER || stored.shown() == authority) {
       return new CertificateState.Overlap.None();
     }
@@ -204,6 +254,9 @@ final class FakeCertificates {
       throw new FakeStore.Rejected("409 Conflict");
     }
     kubernetes.stateVersion++;
+    if (hasIssuer) {
+      overlapSince = change == Step.CertificateChange.COPY_SOURCE ? null : now;
+    }
     switch (change) {
       case ISSUE_AUTHORITY -> authority = ++authorities;
       case ISSUE_CERTIFICATE -> certificate = authority;

@@ -2,8 +2,13 @@ package io.kvorum.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.crds.Api;
 import io.kvorum.crds.StorageSpec;
 import io.kvorum.crds.StoreOperationSpec.Fence;
+import io.kvorum.node.proto.standby.StandbyRecord;
+import io.kvorum.node.proto.standby.StandbyState;
+import io.kvorum.node.standby.Phases;
+import io.kvorum.operator.certificates.TlsRotationRules;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.OperationRequest;
@@ -136,6 +141,10 @@ final class OrdinaryWorld {
       maybeWait();
     }
     settle();
+    if (random.nextBoolean()) {
+      promote(cutOver, chores);
+      return;
+    }
     note("a cut-over");
     boolean redirects = random.nextBoolean();
     assertThat(cutOver.awaitEnd(cutOver.cutOver(Fence.ALARM, redirects))).startsWith("Succeeded");
@@ -145,6 +154,36 @@ final class OrdinaryWorld {
       runFor(Duration.ofSeconds(10));
       assertThat(cutOver.awaitEnd(cutOver.cutOver(Fence.NONE, false))).startsWith("Succeeded");
     }
+    leave(cutOver);
+  }
+
+  /// The source is lost, so the status may call a person. The next disaster may come before the
+  /// schedule's next time.
+  private void promote(CutOverSimulation cutOver, Chores chores) {
+    chores.editSchedule();
+    runFor(Duration.ofMinutes(random.nextInt(1, 5)));
+    note("a promotion");
+    status = new StatusChecker(sim, observed -> observed);
+    cutOver.sourceRuns = false;
+    runFor(Duration.ofSeconds(random.nextInt(10, 120)));
+    String operation = cutOver.cutOver(Fence.NONE, false);
+    runUntil(() -> cutOver.record.getPhase() == StandbyRecord.Phase.SOURCE_LOST);
+    StandbyState lost =
+        StandbyState.newBuilder()
+            .setRecord(cutOver.record)
+            .setRevision(backups.cluster().data.revision())
+            .build();
+    assertThat(cutOver.awaitEnd(operation)).startsWith("Succeeded");
+    status = newStatus();
+    backups.bumpTo(Phases.bumpTo(lost, cutOver.record, sim.now.toEpochMilli()));
+    leave(cutOver);
+    if (random.nextBoolean()) {
+      runFor(Duration.ofMinutes(2));
+      restoreFromGit();
+    }
+  }
+
+  private void leave(CutOverSimulation cutOver) {
     runUntil(cutOver.agents::isEmpty);
     settle();
     standby = null;
@@ -159,6 +198,10 @@ final class OrdinaryWorld {
       backups.write();
     }
     runFor(backups.makesDeltas() ? DELTA_PERIOD : FULL_PERIOD);
+    restoreFromGit();
+  }
+
+  private void restoreFromGit() {
     note("a disaster");
     assertThat(bucket.candidates()).as("the timelines that a restore could take").hasSize(1);
     FakeBucket.Cluster lost = backups.cluster();
@@ -177,9 +220,12 @@ final class OrdinaryWorld {
     assertThat(backups.cluster().data.writes())
         .as("the writes that the manifests from Git restore")
         .isEqualTo(lost.data.writes());
+    assertThat(backups.cluster().data.revision() + Api.DEFAULT_BUMP)
+        .as("the revision after a restore with the manual's bumpRevision")
+        .isGreaterThan(lost.data.revision());
   }
 
-  /// All members but one are lost for good. Only here may the status call a person.
+  /// All members but one are lost for good. The status may call a person.
   void recoverQuorum(String survivor) {
     status = new StatusChecker(sim, observed -> observed);
     sim.kubernetes.pods.keySet().retainAll(List.of(survivor));
@@ -246,6 +292,9 @@ final class OrdinaryWorld {
     ObservedState observed = sim.observe();
     lastStep = planner.apply(sim.desired, observed);
     status.verify(observed, lastStep);
+    if (TlsRotationRules.progress(observed.certificates()).isEmpty()) {
+      sim.certificates.requireCurrentFilesWork();
+    }
     boolean waits = !perform(lastStep) || lastStep instanceof Step.Wait;
     sim.tick(
         lastStep instanceof Step.Done

@@ -17,6 +17,8 @@ import io.kvorum.node.backup.retention.Pruner;
 import io.kvorum.node.backup.retention.RetentionPolicy;
 import io.kvorum.node.backup.save.BackupOutcome;
 import io.kvorum.node.backup.save.BackupRequest;
+import io.kvorum.testkit.Effort;
+import io.kvorum.testkit.Seeds;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -128,6 +131,126 @@ final class AncestryTest {
     fixture = new ArchiveFixture(directory);
     production = new Cluster("a");
     production.live(3);
+  }
+
+  /// The operator's worlds only model how a store proves its past. Here the real code does it.
+  @Test
+  void ordinaryEvents_neverFork_andTheNewestDataIsRestored() {
+    Seeds.forEach(
+        Effort.choose(5, 30),
+        random -> {
+          fixture = new ArchiveFixture(directory);
+          production = new Cluster("a");
+          production.store.isEtcd = random.nextInt(4) == 0;
+          production.holdBytes = random.nextInt(2);
+          production.live(1);
+          var story = new ArrayList<>(List.of(production.store.isEtcd ? "etcd" : "Kvorum"));
+          for (int step = 0; step < 8; step++) {
+            for (int left = random.nextInt(4); left > 0; left--) {
+              story.add(changeStore(random));
+            }
+            saveAndRestore(random, story);
+            if (random.nextBoolean()) {
+              story.add(copyStore(random));
+            }
+          }
+        });
+  }
+
+  private String changeStore(RandomGenerator random) {
+    ModelStore store = production.store;
+    return switch (random.nextInt(6)) {
+      case 0 -> {
+        store.authRevision++;
+        yield "a new password";
+      }
+      case 1 -> {
+        store.elect();
+        yield "a restart";
+      }
+      case 2 -> {
+        store.compactRevision = store.revision();
+        yield "a compaction";
+      }
+      case 3 -> {
+        store.compactRevision = store.revision() + 10_000_000_000L;
+        store.heldFrom = 0;
+        yield "a promotion";
+      }
+      default -> {
+        production.write();
+        production.write();
+        yield "two puts";
+      }
+    };
+  }
+
+  /// The newest backup has all of production's data when this begins.
+  private String copyStore(RandomGenerator random) {
+    return switch (random.nextInt(4)) {
+      case 0 -> {
+        replaceProduction(production.cloned());
+        yield "applied again";
+      }
+      case 1 -> {
+        replaceProduction(restoredWithNewId());
+        yield "a disaster";
+      }
+      case 2 -> {
+        drill(random, ArchiveWriter.Purpose.DRILL);
+        yield "a declared drill";
+      }
+      default -> {
+        drill(random, ArchiveWriter.Purpose.UNSTATED);
+        // The manual asks for two backups, of which the next step makes the second.
+        assertThat(production.save(Run.DELTA).fork()).isEmpty();
+        yield "an undeclared drill";
+      }
+    };
+  }
+
+  private Cluster restoredWithNewId() {
+    Cluster copy = production.restored(Integer.toHexString(0x100 + serial++));
+    copy.store.heldFrom = 0;
+    copy.store.restoreWithTheSameId();
+    return copy;
+  }
+
+  private void replaceProduction(Cluster successor) {
+    successor.holdBytes = production.holdBytes;
+    production = successor.atHome();
+    assertThat(production.save(Run.FULL).fork()).isEmpty();
+  }
+
+  private void drill(RandomGenerator random, ArchiveWriter.Purpose purpose) {
+    Cluster drill = restoredWithNewId();
+    drill.purpose = purpose;
+    for (int left = random.nextInt(1, 4); left > 0; left--) {
+      if (random.nextBoolean()) {
+        drill.write();
+      }
+      drill.save(Run.FULL);
+      if (random.nextBoolean()) {
+        production.write();
+        assertThat(production.save(Run.DELTA).fork()).isEmpty();
+      }
+    }
+  }
+
+  private void saveAndRestore(RandomGenerator random, List<String> story) {
+    fixture.now = fixture.now.plus(Duration.ofHours(1));
+    Run run = List.of(Run.values()).get(random.nextInt(3));
+    story.add(run.name());
+    BackupOutcome saved = production.save(run);
+    assertThat(saved.fork()).as("%s", story).isEmpty();
+    assertThat(candidates()).as("%s", story).containsExactly(saved.timeline());
+    fixture.timeline = newest("");
+    ModelState restored = fixture.restore(new RestorePoint.Newest(), "").state();
+    ModelState live = production.store.state();
+    assertThat(restored.keysAt(live.revision()))
+        .as("%s", story)
+        .isEqualTo(live.keysAt(live.revision()));
+    assertThat(restored.authRevision()).as("%s", story).isEqualTo(live.authRevision());
   }
 
   @ParameterizedTest
