@@ -341,6 +341,19 @@ final class AncestryTest {
     }
   }
 
+  /// Production is lost, and never saved after the move.
+  @ParameterizedTest(name = "the drill's ID: {0}")
+  @ValueSource(strings = {"b", "d"})
+  void copyThatIsPassedOver_outlivesNoBranch(String id) {
+    Cluster drill = production.restored(id);
+    drill.save(Run.FULL);
+    drill.restored("c").live(1);
+
+    drill.save(Run.DELTA);
+
+    assertThat(candidates()).containsExactly("a-1", "c-1");
+  }
+
   @Test
   void declaredDrill_raisesTheBumpOnlyOfItsOwnRestore() {
     Cluster drill = production.restored("d");

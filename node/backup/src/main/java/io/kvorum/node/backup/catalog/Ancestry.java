@@ -93,14 +93,16 @@ public record Ancestry(List<Timeline> timelines) {
     List<Timeline> earlier = candidates.stream().flatMap(each -> succeeded(each).stream()).toList();
     List<Timeline> heads = candidates.stream().filter(each -> !earlier.contains(each)).toList();
     heads.forEach(head -> candidates.removeAll(succeeded(head)));
-    for (Timeline copy : List.copyOf(candidates)) {
-      if (candidates.stream()
-          .filter(other -> !other.equals(copy))
-          .anyMatch(other -> addsNothing(copy, other) || outlives(other, copy))) {
-        candidates.remove(copy);
-      }
-    }
-    return candidates;
+    // A timeline that is passed over itself displaces no other, or no restore would name that one.
+    List<Timeline> sure =
+        candidates.stream().filter(each -> !isDisplaced(each, candidates)).toList();
+    return candidates.stream().filter(each -> !isDisplaced(each, sure)).toList();
+  }
+
+  private boolean isDisplaced(Timeline copy, List<Timeline> others) {
+    return others.stream()
+        .filter(other -> !other.equals(copy))
+        .anyMatch(other -> addsNothing(copy, other) || outlives(other, copy));
   }
 
   /// The other candidates that share a past or a schedule's name with a timeline. Its branches are
