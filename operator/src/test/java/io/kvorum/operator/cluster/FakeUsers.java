@@ -93,6 +93,7 @@ public final class FakeUsers {
 
   private static final KubernetesSerialization YAML = new KubernetesSerialization();
   private static final String IMPORTED = "imported";
+  private static final String ROTATED = "app~1";
   private static final String OF_TENANT = "a/imported";
   private static final List<String> OBJECTS = List.of("default/app", "a/one", "a/two", "b/one");
   private static final List<ClusterSettings> VALID =
@@ -374,10 +375,11 @@ public final class FakeUsers {
     }
   }
 
-  /// Adds an imported tenant with a user, and a user that a StoreUser will adopt.
+  /// Adds an imported tenant with a user, and a rotated user that a StoreUser will adopt.
   void addForeignUsers() {
     hasForeignUsers = true;
     call(AuthUserAddRequest.newBuilder().setName("app").setPassword("foreign").build());
+    call(AuthUserAddRequest.newBuilder().setName(ROTATED).setPassword("foreign").build());
     addImportedTenant("kvorum:tenant:a:/a/", OF_TENANT, "/a/key");
   }
 
@@ -401,7 +403,11 @@ public final class FakeUsers {
   }
 
   private boolean isForeign(String name) {
-    return users.containsKey(name) && role("kvorum:user:" + name).getOwner().isEmpty();
+    return users.containsKey(name) && role("kvorum:user:" + family(name)).getOwner().isEmpty();
+  }
+
+  private static String family(String username) {
+    return username.split("~", 2)[0];
   }
 
   public boolean servesClients() {
@@ -541,7 +547,7 @@ public final class FakeUsers {
       List<String> previous =
           users.keySet().stream()
               .filter(name ->
-                  name.split("~", 2)[0].equals(UserRules.name(user)) && !name.equals(username))
+                  family(name).equals(UserRules.name(user)) && !name.equals(username))
               .toList();
       Instant until =
           Objects.requireNonNull(credentials.usable()).rotatedAt().plus(Duration.ofDays(1));
@@ -635,9 +641,9 @@ public final class FakeUsers {
 
   /// The users that the operator has neither made nor been asked to adopt.
   private List<String> unmanaged() {
-    return Stream.of(IMPORTED, OF_TENANT, OF_UNLISTED, "app")
+    return Stream.of(IMPORTED, OF_TENANT, OF_UNLISTED, "app", ROTATED)
         .filter(name -> isForeign(name) || (name.equals(IMPORTED) && users.containsKey(name)))
-        .filter(name -> !adopting().contains(name))
+        .filter(name -> !adopting().contains(family(name)))
         .toList();
   }
 
@@ -839,7 +845,7 @@ public final class FakeUsers {
   /// A warning excuses no user whose adoption the operator knew of when it opened the store.
   private boolean isNamed(String name) {
     return !bugs.contains(Bug.UNDECLARED_USERS_ARE_NOT_NAMED)
-        && !adoptingAtOpening.contains(name)
+        && !adoptingAtOpening.contains(family(name))
         && AuthRules.undeclared(observe().store(), Set.of(BuiltInUser.ROOT), true)
             .filter(warning -> (warning.message() + ",").contains(" " + name + ","))
             .isPresent();
@@ -862,8 +868,12 @@ public final class FakeUsers {
     expected.put("root", given.get("default/root/password"));
     for (StoreUser user : objects.values().stream().filter(this::isAllowed).toList()) {
       // An invalid StoreUser adopts nobody.
-      if (REVERSED.equals(user.getSpec().permissions()) && isForeign(UserRules.name(user))) {
-        expected.put(UserRules.name(user), passwords.get(UserRules.name(user)));
+      List<String> foreign =
+          users.keySet().stream()
+              .filter(name -> family(name).equals(UserRules.name(user)) && isForeign(name))
+              .toList();
+      if (REVERSED.equals(user.getSpec().permissions()) && !foreign.isEmpty()) {
+        foreign.forEach(name -> expected.put(name, passwords.get(name)));
         continue;
       }
       expected.put(
