@@ -14,13 +14,18 @@ import io.kvorum.node.proto.archive.ChangesRequest;
 import io.kvorum.node.proto.archive.ChangesResponse;
 import io.kvorum.node.proto.archive.ClockRequest;
 import io.kvorum.node.proto.archive.ClockSample;
+import io.kvorum.node.proto.archive.EpochsRequest;
+import io.kvorum.node.proto.archive.EpochsResponse;
 import io.kvorum.node.proto.archive.HoldRequest;
 import io.kvorum.node.proto.archive.HoldResponse;
 import io.kvorum.node.proto.archive.HoldsRequest;
 import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.DefragmentRequest;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
+import io.kvorum.node.proto.etcd.MemberAddRequest;
+import io.kvorum.node.proto.etcd.MemberPromoteRequest;
 import io.kvorum.node.proto.etcd.TxnRequest;
+import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.member.MemberBackend;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.transport.rpc.ApiError;
@@ -89,6 +94,39 @@ final class ArchiveServiceTest {
                   && follower.status().currentStatus().heldBytes() == 0);
       assertThat(errorOf(() -> changes(follower, 3, 0))).isEqualTo(COMPACTED);
       assertThat(cluster.nodes()).anyMatch(node -> node.status().counters().holdsBroken.sum() > 0);
+    }
+  }
+
+  @Test
+  void epochs_reachALearnerBySnapshot_andEndAtAForcedNewCluster() throws Exception {
+    try (var cluster = LocalCluster.started(directory, 1)) {
+      LocalCluster.Node first = cluster.node(1);
+      putUntilDone(first, "k", "v");
+      var add = MemberAddRequest.newBuilder().addPeerURLs(cluster.spare(0).peerUrl());
+      long id = first.cluster().memberAdd(add.setIsLearner(true).build()).getMember().getID();
+      LocalCluster.Node learner = cluster.respare(id);
+      learner.join();
+      learner.awaitOpen();
+      var promote = MemberPromoteRequest.newBuilder().setID(id).build();
+      Await.until(
+          "the learner is promoted",
+          LocalCluster.BOUND,
+          () -> first.cluster().memberPromote(promote).hasHeader());
+      putUntilDone(learner, "k", "both");
+      assertThat(learner.status().counters().peers.values())
+          .anyMatch(peer -> peer.snapshotsReceived.sum() > 0);
+      EpochsResponse before = epochs(learner);
+      assertThat(before.getEpochs(0)).isEqualTo(epochs(first).getEpochs(0));
+
+      cluster.nodes().forEach(LocalCluster.Node::kill);
+      learner.start(new MemberConfig.BootstrapMode.Resume(true));
+      putUntilDone(learner, "k", "alone");
+
+      var after = epochs(learner).getEpochsList();
+      assertThat(after.subList(0, before.getEpochsCount())).isEqualTo(before.getEpochsList());
+      assertThat(after.get(before.getEpochsCount()).getFirstIndex())
+          .isGreaterThan(before.getAppliedIndex());
+      assertThat(after.stream().map(each -> each.getId())).doesNotHaveDuplicates();
     }
   }
 
@@ -171,6 +209,10 @@ final class ArchiveServiceTest {
 
   private static ArchiveGrpc.ArchiveBlockingStub archive(LocalCluster.Node node) {
     return ArchiveGrpc.newBlockingStub(node.channel()).withDeadlineAfter(2, TimeUnit.MINUTES);
+  }
+
+  private static EpochsResponse epochs(LocalCluster.Node node) {
+    return archive(node).epochs(EpochsRequest.getDefaultInstance());
   }
 
   private static HoldResponse hold(LocalCluster.Node node, String name, long first, long maxBytes) {
