@@ -775,6 +775,13 @@ public final class FakeUsers {
         || prefix(user).isPresent();
   }
 
+  private boolean hasInvalidPermission(StoreUser user) {
+    return Stream.ofNullable(user.getSpec().permissions())
+        .flatMap(List::stream)
+        .map(StoreUserSpec.KeyPermission::prefix)
+        .anyMatch(asked -> asked == null || !asked.startsWith(prefix(user).orElse("")));
+  }
+
   private Optional<String> prefix(StoreUser user) {
     return Optional.ofNullable(settings.spec().auth()).map(AuthSpec::tenants).stream()
         .flatMap(List::stream)
@@ -872,7 +879,7 @@ public final class FakeUsers {
           users.keySet().stream()
               .filter(name -> family(name).equals(UserRules.name(user)) && isForeign(name))
               .toList();
-      if (REVERSED.equals(user.getSpec().permissions()) && !foreign.isEmpty()) {
+      if (hasInvalidPermission(user) && !foreign.isEmpty()) {
         foreign.forEach(name -> expected.put(name, passwords.get(name)));
         continue;
       }
