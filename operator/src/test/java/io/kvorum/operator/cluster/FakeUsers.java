@@ -546,8 +546,7 @@ public final class FakeUsers {
       verified.add(UserRules.name(user));
       List<String> previous =
           users.keySet().stream()
-              .filter(name ->
-                  family(name).equals(UserRules.name(user)) && !name.equals(username))
+              .filter(name -> family(name).equals(UserRules.name(user)) && !name.equals(username))
               .toList();
       Instant until =
           Objects.requireNonNull(credentials.usable()).rotatedAt().plus(Duration.ofDays(1));
