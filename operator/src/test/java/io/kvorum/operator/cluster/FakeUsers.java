@@ -349,8 +349,8 @@ public final class FakeUsers {
             backup.roles(),
             Maps.filterKeys(backup.passwords(), stays::test)));
     Set<String> expected = new HashSet<>(Set.of("root", IMPORTED, OF_UNLISTED));
-    Stream.of("app", OF_TENANT)
-        .filter(name -> hasForeignUsers && role("kvorum:user:" + name).getOwner().isEmpty())
+    Stream.of("app", ROTATED, OF_TENANT)
+        .filter(name -> hasForeignUsers && !hasOwner.test("kvorum:user:" + family(name)))
         .forEach(expected::add);
     expected.retainAll(backup.users().keySet());
     assertThat(users.keySet()).as("the users that nobody can revoke").isEqualTo(expected);
