@@ -55,6 +55,7 @@ public final class CertificateObserver {
   private Instant lastChecked = Instant.EPOCH;
   private volatile @Nullable Secrets secrets;
   private CertificateState found = CertificateState.NONE;
+  private volatile boolean membersMayAsk = true;
 
   /// The certificate for clients that no member was seen to lack.
   private @Nullable String arrived;
@@ -78,11 +79,18 @@ public final class CertificateObserver {
     spec = settings.spec();
     lastChecked = now;
     secrets = read;
+    // A member without a Pod may get the settings of an earlier spec.
+    membersMayAsk =
+        pods.stream().filter(pod -> !pod.isMarkedForDeletion()).count()
+                < settings.desired().replicas()
+            || pods.stream().anyMatch(MemberArguments::asksClientsForCertificates);
     try {
       found =
           Stream.of(Plane.values())
               .filter(settings::encrypts)
-              .map(plane -> observe(new PlaneSecrets(client, settings, read, plane, now), pods))
+              .map(plane ->
+                  observe(
+                      new PlaneSecrets(client, settings, read, plane, membersMayAsk, now), pods))
               .reduce(bySpec(settings, pods), CertificateState::and);
     } catch (KubernetesClientException e) {
       // The error is transient. What was usable still is, but no step may rest on it.
@@ -112,7 +120,7 @@ public final class CertificateObserver {
     Secrets read = Objects.requireNonNull(secrets);
     invalidate();
     return new CertificateSteps(
-        plane -> new PlaneSecrets(client, settings, read, plane, lastChecked));
+        plane -> new PlaneSecrets(client, settings, read, plane, membersMayAsk, lastChecked));
   }
 
   /// The TLS files of a client: the CAs and, if the operator has the CA's key, a certificate. Any
@@ -123,7 +131,8 @@ public final class CertificateObserver {
   public Map<String, String> forClient(
       ClusterSettings settings, Certificates stored, @Nullable X500Principal holder, Instant now)
       throws GeneralSecurityException {
-    var of = new PlaneSecrets(client, settings, secrets(settings), Plane.CLIENT, now);
+    var of =
+        new PlaneSecrets(client, settings, secrets(settings), Plane.CLIENT, membersMayAsk, now);
     boolean issues = holder != null && of.hasApplicationSecret();
     if (!of.bundle().missing().isEmpty()
         || (issues && !of.secrets().isStored(of.authority().own(), null))) {
@@ -179,8 +188,9 @@ public final class CertificateObserver {
     return new CertificateState(
         planes,
         fault == null ? null : of.plane().about(fault),
-        // A new Pod would admit the clients of the bundle's CA, and the right one cannot be copied.
-        fault(of, bundle, List.of()).isEmpty() && (fault == null || !of.hasUnchosenClients(bundle)),
+        fault(of, bundle, List.of()).isEmpty()
+            && (!of.settings().asksForCertificates(of.plane())
+                || of.trustKeys().stream().allMatch(bundle::hasCertificates)),
         bundle.pem("ca.crt"),
         CertificateCheck.expiry(bundle).map(end -> Map.of(of.plane(), end)).orElse(Map.of()));
   }
@@ -208,9 +218,7 @@ public final class CertificateObserver {
       throw new CertificateException(fault.get());
     }
     Certificates wanted = of.copyOfSource();
-    boolean isIntact =
-        CertificateCheck.fault(of.bundle(), false, List.of()).isEmpty()
-            && of.trustKeys().stream().allMatch(of.bundle()::hasCertificates);
+    boolean isIntact = CertificateCheck.fault(of.bundle(), false, List.of()).isEmpty();
     return new CertificateState.OfPlane(
         of.plane(), source, isIntact ? bundle(of, wanted, pods) : null);
   }
@@ -299,6 +307,9 @@ public final class CertificateObserver {
   private static boolean needsTrustFirst(PlaneSecrets of, List<Pod> pods) {
     return of.plane() == Plane.PEER
         || of.hasApplicationSecret()
-        || (of.admitsOwnCertificate() && !pods.stream().allMatch(MemberArguments::hasAdminPort));
+        || pods.stream()
+            .filter(pod -> !MemberArguments.hasAdminPort(pod))
+            .anyMatch(pod ->
+                of.admitsOwnCertificate() || MemberArguments.asksClientsForCertificates(pod));
   }
 }

@@ -121,14 +121,16 @@ public final class CertificateSteps {
     for (String key : of.trustKeys()) {
       var both = new StringBuilder();
       for (X509Certificate each :
-          Stream.concat(bundle.chain(key).stream(), of.copyOfSource().chain(key).stream())
+          Stream.concat(
+                  PlaneSecrets.authorities(bundle, key).stream(),
+                  PlaneSecrets.authorities(of.copyOfSource(), key).stream())
               .distinct()
               .toList()) {
         both.append(Pem.text("CERTIFICATE", each.getEncoded()));
       }
       bundle = bundle.with(key, both.toString());
     }
-    return of.hasUnchosenClients(bundle) ? of.withClientTrust(bundle) : bundle;
+    return bundle;
   }
 
   /// The message of a rejection; a transient error is thrown again. The administrator may have

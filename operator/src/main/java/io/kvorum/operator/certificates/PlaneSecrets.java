@@ -28,8 +28,15 @@ import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
 /// What the Secrets of one plane should hold. It writes nothing.
+///
+/// @param membersMayAsk whether a member may still ask clients for certificates, whatever the spec
 record PlaneSecrets(
-    KubernetesClient client, ClusterSettings settings, Secrets secrets, Plane plane, Instant now) {
+    KubernetesClient client,
+    ClusterSettings settings,
+    Secrets secrets,
+    Plane plane,
+    boolean membersMayAsk,
+    Instant now) {
   private static final X500Principal APP = new X500Principal("CN=app");
 
   /// Enough for the slowest kubelet to deliver the members' next certificate.
@@ -65,27 +72,15 @@ record PlaneSecrets(
 
   Certificates copyOfSource() throws GeneralSecurityException {
     Certificates copy = source().in(plane.bundle(settings.naming()));
-    return plane == Plane.PEER ? copy : withClientTrust(copy);
+    return plane == Plane.PEER ? copy : copy.with(PodTemplate.CLIENT_CA, clientAuthorities());
   }
 
-  /// The bundle with exactly the clients that the spec admits.
-  Certificates withClientTrust(Certificates bundle) throws GeneralSecurityException {
-    return bundle
-        .with(PodTemplate.CLIENT_CA, clientAuthorities())
-        .with(Secrets.ADMITS_CLIENTS, Boolean.toString(settings.asksForCertificates(plane)));
-  }
-
-  private static boolean admitsClients(Certificates bundle) {
-    return Boolean.parseBoolean(bundle.pem(Secrets.ADMITS_CLIENTS));
-  }
-
-  /// Whether the spec begins to admit clients of a separate CA, and the bundle is from before that.
-  /// Nobody has chosen to admit clients of its CAs.
-  boolean hasUnchosenClients(Certificates bundle) {
-    return settings.asksForCertificates(plane) && !admitsOwnCertificate() && !admitsClients(bundle);
-  }
-
+  /// Only a spec that asks for certificates chooses CAs of clients. So no Pod admits the clients of
+  /// a CA that nobody chose, whichever settings it starts with.
   private String clientAuthorities() throws GeneralSecurityException {
+    if (!settings.asksForCertificates(plane)) {
+      return membersMayAsk ? bundle().pem(PodTemplate.CLIENT_CA) : "";
+    }
     ObjectRef separate = settings.spec().tls().client().clientCASecretRef();
     if (separate == null) {
       return source().pem("ca.crt");
@@ -111,6 +106,12 @@ record PlaneSecrets(
   /// The keys of the bundle that hold CAs.
   List<String> trustKeys() {
     return plane == Plane.PEER ? List.of("ca.crt") : List.of("ca.crt", PodTemplate.CLIENT_CA);
+  }
+
+  /// The CAs under one of those keys; none if it is empty or damaged.
+  static List<X509Certificate> authorities(Certificates of, String key)
+      throws CertificateException {
+    return of.hasCertificates(key) ? of.chain(key) : List.of();
   }
 
   CertManagerRequest request() {
@@ -147,7 +148,7 @@ record PlaneSecrets(
 
   boolean trustsSource() throws GeneralSecurityException {
     for (String key : trustKeys()) {
-      if (!bundle().chain(key).containsAll(copyOfSource().chain(key))) {
+      if (!authorities(bundle(), key).containsAll(authorities(copyOfSource(), key))) {
         return false;
       }
     }
@@ -175,7 +176,17 @@ record PlaneSecrets(
             && settings.spec().tls().client().newIssuer() == TlsSpec.NewIssuer.HOLD_BACK;
     return (hasApplicationSecret() || isChosen)
         && changesAuthority()
-        && CertificateCheck.fault(bundle(), admitsOwnCertificate(), List.of()).isEmpty();
+        && CertificateCheck.fault(bundle(), admitsOwnCertificate(), List.of()).isEmpty()
+        && !locksOperatorOut();
+  }
+
+  /// Without an admin port, the operator presents the bundle's certificate as a client.
+  private boolean locksOperatorOut() throws CertificateException {
+    Certificates bundle = bundle();
+    return admitsOwnCertificate()
+        && !settings.hasAdminPort()
+        && authorities(bundle, PodTemplate.CLIENT_CA).stream()
+            .noneMatch(each -> CertificateCheck.isTrustAnchorOf(each, bundle));
   }
 
   /// Whether a step that brings in a new CA leaves clients of a former one, who get an overlap.
@@ -183,17 +194,16 @@ record PlaneSecrets(
     return !holdsBack() && hasFormerClients();
   }
 
-  /// A renewed CA has the same key, so its clients stay trusted. A CA that admitted nobody has no
-  /// clients, and an overlap would let them in.
+  /// A renewed CA has the same key, so its clients stay trusted.
   private boolean hasFormerClients() throws GeneralSecurityException {
-    if (!admitsClients(bundle()) || !settings.asksForCertificates(plane)) {
+    if (plane == Plane.PEER || !settings.asksForCertificates(plane)) {
       return false;
     }
     List<PublicKey> wanted =
         copyOfSource().chain(PodTemplate.CLIENT_CA).stream()
             .map(X509Certificate::getPublicKey)
             .toList();
-    return bundle().chain(PodTemplate.CLIENT_CA).stream()
+    return authorities(bundle(), PodTemplate.CLIENT_CA).stream()
         .anyMatch(each -> !wanted.contains(each.getPublicKey()));
   }
 

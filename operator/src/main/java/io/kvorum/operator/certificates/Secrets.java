@@ -28,9 +28,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads and writes a cluster's TLS Secrets during one reconciliation.
 public final class Secrets {
-  /// The key of the client bundle that records whether the spec has asked for certificates of its
-  /// client CAs. The Pods cannot tell, because a hibernated cluster has none.
-  static final String ADMITS_CLIENTS = "admits-clients";
 
   private final KubernetesClient client;
   private final ClusterSettings settings;
@@ -57,7 +54,6 @@ public final class Secrets {
     Certificates.KEYS.forEach(key -> pems.put(key, text(name, key)));
     if (name.equals(Plane.CLIENT.bundle(settings.naming()))) {
       pems.put(PodTemplate.CLIENT_CA, text(name, PodTemplate.CLIENT_CA));
-      pems.put(ADMITS_CLIENTS, text(name, ADMITS_CLIENTS));
     }
     return new Certificates(name, pems);
   }

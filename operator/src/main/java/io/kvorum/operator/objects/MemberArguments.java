@@ -28,6 +28,7 @@ public final class MemberArguments {
 
   private static final String LISTEN_TO_ADMIN =
       "--listen-admin-urls=https://0.0.0.0:" + Naming.ADMIN_PORT;
+  private static final String CLIENT_CERT_AUTH = "--client-cert-auth=true";
   private static final String AWAIT_AUTH = "--await-auth=true";
   private static final String WARM_UP = "ETCD_WARM_UP";
   private static final String QUOTA = "--quota-backend-bytes=";
@@ -150,7 +151,7 @@ public final class MemberArguments {
       flags.add("--key-file=" + at + "tls.key");
       if (settings.asksForCertificates(Plane.CLIENT)) {
         flags.add("--trusted-ca-file=" + at + PodTemplate.CLIENT_CA);
-        flags.add("--client-cert-auth=true");
+        flags.add(CLIENT_CERT_AUTH);
         if (!settings.requiresClientCertificates()) {
           flags.add("--client-cert-optional=true");
         }
@@ -223,6 +224,10 @@ public final class MemberArguments {
 
   public static boolean hasAdminPort(Pod pod) {
     return has(pod, LISTEN_TO_ADMIN);
+  }
+
+  public static boolean asksClientsForCertificates(Pod pod) {
+    return has(pod, CLIENT_CERT_AUTH);
   }
 
   /// Whether the Pod rejects clients until authentication has been enabled or disabled once.

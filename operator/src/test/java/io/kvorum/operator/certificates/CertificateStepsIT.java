@@ -127,6 +127,9 @@ final class CertificateStepsIT {
   private static boolean admits(Certificates server, Certificates caller)
       throws CertificateException {
     String key = server.secret().equals(BUNDLE) ? "ca.crt" : PodTemplate.CLIENT_CA;
+    if (server.pem(key).isEmpty()) {
+      return false;
+    }
     Trust trust = Trust.in(server.chain(key), _ -> {});
     X509Certificate[] shown = caller.chain("tls.crt").toArray(X509Certificate[]::new);
     return catchThrowable(() -> trust.checkClientTrusted(shown, "EC")) == null;
@@ -395,6 +398,77 @@ final class CertificateStepsIT {
     assertThat(keep(SEPARATE, 0).usable()).isTrue();
   }
 
+  /// A Pod may ask for certificates although the spec's Pod is rejected: the record says so.
+  @ParameterizedTest(name = "hibernates: {0}")
+  @ValueSource(booleans = {false, true})
+  void missingAuthorityOfClients_leavesABundleThatAdmitsNobody(boolean hibernates)
+      throws Exception {
+    secret("own", issued(HOSTS));
+    runWith(GIVEN.formatted(", clientAuth: None"), hibernates);
+
+    keep(SEPARATE, 0);
+
+    assertThat(admits(read(FOR_CLIENTS), read("own"))).isFalse();
+  }
+
+  /// Without an admin port, the operator presents the members' certificate to them.
+  @ParameterizedTest
+  @ValueSource(strings = {"", "engine: Etcd, version: v3.6.18, "})
+  void heldBackCertificate_admitsNoClientsOfItsAuthority_ifNoneWereAdmitted(String engine)
+      throws Exception {
+    String spec = engine + "tls: " + GIVEN.formatted(", newIssuer: HoldBack, clientAuth: %s");
+    Certificates old = issued(HOSTS);
+    secret("own", old);
+    keep(Demo.settings(spec.formatted("None")), now);
+    secret("own", issued(HOSTS));
+    keep(Demo.settings(spec.formatted("None")), now);
+    ClusterSettings asking = Demo.settings(spec.formatted("Required"));
+
+    keep(asking, now);
+
+    assertThat(admits(read(FOR_CLIENTS), old)).isFalse();
+    assertThat(admits(read(FOR_CLIENTS), read("own"))).isTrue();
+    assertThat(read(FOR_CLIENTS).pem("tls.crt"))
+        .isEqualTo((asking.hasAdminPort() ? old : read("own")).pem("tls.crt"));
+  }
+
+  @Test
+  void membersThatMayStillAskForCertificates_keepTheirClients_andGainNone() throws Exception {
+    secret("own", issued(HOSTS));
+    secret("clients", issued(HOSTS));
+    keep(SEPARATE, 0);
+    ClusterSettings none =
+        Demo.settings("replicas: 1, tls: " + GIVEN.formatted(", clientAuth: None"));
+
+    for (int i = 0; i < 2; i++) {
+      keep(none, now);
+      assertThat(admits(read(FOR_CLIENTS), read("clients"))).isTrue();
+      assertThat(admits(read(FOR_CLIENTS), read("own"))).isFalse();
+      pod().delete();
+    }
+
+    client.resource(Demo.pod(none)).create();
+    assertThat(keep(none, now).usable()).isTrue();
+    assertThat(client.secrets().inNamespace("default").withName(FOR_CLIENTS).get().getData())
+        .containsEntry(PodTemplate.CLIENT_CA, "");
+  }
+
+  @Test
+  void memberThatStillAsksForCertificates_holdsUpAnotherIssuer_ifTheOperatorNeedsItsClientPort()
+      throws Exception {
+    String spec = "engine: Etcd, version: v3.6.18, tls: " + GIVEN;
+    pod().delete();
+    client.resource(Demo.pod(Demo.settings(spec.formatted("")))).create();
+    secret("own", issued(HOSTS));
+    keep(Demo.settings(spec.formatted("")), now);
+    silencePod();
+    secret("own", issued(HOSTS));
+
+    keep(Demo.settings(spec.formatted(", clientAuth: None")), now);
+
+    assertThat(read(FOR_CLIENTS).pem("tls.crt")).isNotEqualTo(read("own").pem("tls.crt"));
+  }
+
   private void runWith(String tls, boolean hibernates) {
     pod().delete();
     client.resource(Demo.pod(settings(tls))).create();
@@ -456,10 +530,7 @@ final class CertificateStepsIT {
     keep(tls, -9);
     assertThat(read(FOR_CLIENTS))
         .isEqualTo(
-            read("own")
-                .in(FOR_CLIENTS)
-                .with(PodTemplate.CLIENT_CA, read(issuer).pem("ca.crt"))
-                .with(Secrets.ADMITS_CLIENTS, "true"));
+            read("own").in(FOR_CLIENTS).with(PodTemplate.CLIENT_CA, read(issuer).pem("ca.crt")));
   }
 
   @Test

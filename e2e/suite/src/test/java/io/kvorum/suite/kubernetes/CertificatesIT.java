@@ -165,6 +165,25 @@ final class CertificatesIT {
     kubernetes.awaitCondition("own", "Ready", "");
   }
 
+  @Test
+  void members_haveAuthoritiesOfClients_onlyWhileTheyAskForCertificates() {
+    String clientAuth = "{\"tls\":{\"client\":{\"clientAuth\":\"%s\"}}}";
+    form("own", "tls: {client: {source: Operator, clientAuth: None}}");
+    assertThat(field("own-client-bundle", "client-ca.crt")).isEmpty();
+
+    kubernetes.patch("own", clientAuth.formatted("Required"));
+    kubernetes.awaitCondition("own", "Ready", "");
+    assertThat(field("own-client-bundle", "client-ca.crt"))
+        .isEqualTo(field("own-client-bundle", "ca.crt"));
+
+    kubernetes.patch("own", clientAuth.formatted("None"));
+    kubernetes.awaitCondition("own", "Ready", "");
+    Kubernetes.await(
+        "the members have no CA of clients",
+        BOUND,
+        () -> field("own-client-bundle", "client-ca.crt").isEmpty());
+  }
+
   private static String field(String secret, String key) {
     return kubernetes.kubectl(
         "get", "secret", secret, "-o", "jsonpath={.data.%s}".formatted(key.replace(".", "\\.")));
