@@ -97,7 +97,6 @@ public final class Planner {
           change(BootstrapRules::form),
           change(Planner::listAndQuorum),
           change(RecordRules::adopt),
-          change(MembershipRules::forgetReplacement),
           change(CorruptionRules::next),
           change(SpaceRules::next),
           change(OperationRules::moveLeader),

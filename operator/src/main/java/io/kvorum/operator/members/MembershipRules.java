@@ -21,6 +21,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// Adds, promotes, removes and replaces members. These rules run only when the member list is known
 /// and a quorum of voters is healthy.
@@ -37,21 +38,6 @@ public final class MembershipRules {
 
   private MembershipRules() {}
 
-  /// Forgets a replacement that has ended while its member still votes. Otherwise a scale-down
-  /// would treat that member's volume as `whenReplaced` says.
-  public static Optional<Step> forgetReplacement(Situation s) {
-    if (s.operation().isPresent()) {
-      return Optional.empty();
-    }
-    return s.ownVoters().stream()
-        .filter(voter -> voter.healthy() && s.wasReplaced(voter.name()))
-        .findFirst()
-        .map(voter ->
-            new Step.UpdateClusterState(
-                s.clusterRecord().replacing(null),
-                "the replacement of " + voter.name() + " was given up"));
-  }
-
   /// Pauses a move while voters are unhealthy but not down, as after one missed call. No [Move] is
   /// due then, so the later rules would remove the successor as surplus. A learner that gets on is
   /// kept however long it has taken, because it does not count towards the quorum.
@@ -59,7 +45,7 @@ public final class MembershipRules {
     boolean catchesUp = s.ownVoters().size() == s.size() && s.hasLearnerUnderWay();
     boolean moves =
         s.listedMembers().stream().filter(listed -> listed.member() != null).count() > s.size()
-            && s.operation().filter(o -> isReplacement(s, o)).isPresent()
+            && s.operation().filter(MembershipRules::isReplacement).isPresent()
             && s.leaving().isEmpty()
             && (catchesUp || s.operationIsYoungerThan(LEARNER_START_LIMIT));
     return moves && s.voters().stream().allMatch(voter -> isProbablyUp(s, voter))
@@ -97,12 +83,15 @@ public final class MembershipRules {
         count(s)
             + (victim.healthy() ? "" : "; " + s.diagnose(victim).why())
             + (isLeaving(s, victim) ? "; " + reasonToRemove(s, victim) : "");
+    // A successor takes the place of one voter. Any other leaves by a scale-down.
     Optional<ClusterRecord.Operation> move =
         s.operation()
+            .filter(o -> o.type() == ChangeType.REPLACE_MEMBER)
+            .filter(o -> own.stream().anyMatch(listed -> listed.name().equals(o.target())))
             .filter(o ->
-                o.type() == ChangeType.REPLACE_MEMBER
-                    && own.stream().anyMatch(listed -> listed.name().equals(o.target())));
-    if (victim.healthy() && move.isPresent()) {
+                o.replaces() == null
+                    || own.stream().anyMatch(listed -> s.isBeingReplaced(listed.name())));
+    if (move.isPresent() && (victim.healthy() || s.isBeingReplaced(victim.name()))) {
       return Optional.of(
           removeReplaced(s, victim, move.get().target() + " " + move.get().reason(), reason));
     }
@@ -122,7 +111,7 @@ public final class MembershipRules {
         && s.ownVoters().size() == s.size() + 1
         && s.ownVoters().stream().noneMatch(each -> due(s, each))
         && s.operation()
-            .filter(o -> isReplacement(s, o) && !o.target().equals(voter.name()))
+            .filter(o -> isReplacement(o) && !o.target().equals(voter.name()))
             .isPresent();
   }
 
@@ -139,22 +128,23 @@ public final class MembershipRules {
         .orElse(victim);
   }
 
-  private static boolean isReplacement(Situation s, ClusterRecord.Operation operation) {
-    return operation.type() == ChangeType.REPLACE_MEMBER || s.wasReplaced(operation.target());
+  private static boolean isReplacement(ClusterRecord.Operation operation) {
+    return operation.type() == ChangeType.REPLACE_MEMBER || operation.replaces() != null;
   }
 
-  /// Saves the replacement in the cluster's record, because its cause may be forgotten before the
-  /// retention policy is applied to the old volume.
+  /// Removes the voter in an operation that names the replacement, because its cause may be
+  /// forgotten before the retention policy is applied to the old volume.
   static Step removeReplaced(Situation s, ListedMember victim, String cause, String reason) {
-    if (s.wasReplaced(victim.name())) {
+    String name = victim.name();
+    if (s.operationIs(ChangeType.REMOVE_MEMBER, name) && s.isBeingReplaced(name)) {
       return remove(s, victim, reason);
     }
     Instant now = s.observed().now();
+    ClusterRecord.Replacement replacement =
+        s.replacementOf(name).orElse(new ClusterRecord.Replacement(name, now, cause, false));
     return new Step.UpdateClusterState(
-        s.clusterRecord()
-            .replacing(new ClusterRecord.Replacement(victim.name(), now, cause, false))
-            .begin(ChangeType.REMOVE_MEMBER, victim.name(), now, reason),
-        ChangeType.REMOVE_MEMBER.text() + " begins for " + victim.name() + ": " + reason);
+        s.clusterRecord().begin(ChangeType.REMOVE_MEMBER, name, now, reason, replacement),
+        ChangeType.REMOVE_MEMBER.text() + " begins for " + name + ": " + reason);
   }
 
   private static String reasonToRemove(Situation s, ListedMember listed) {
@@ -229,7 +219,7 @@ public final class MembershipRules {
         .min(
             Comparator.comparing((ListedMember listed) -> !CorruptionRules.mayLose(s, listed))
                 .thenComparing(listed -> !s.diagnose(listed).dataIsLost())
-                .thenComparing(listed -> !s.wasReplaced(listed.name())))
+                .thenComparing(listed -> !s.isBeingReplaced(listed.name())))
         .map(listed -> replace(s, listed));
   }
 
@@ -263,12 +253,12 @@ public final class MembershipRules {
     Optional<String> successor =
         s.operation()
             .filter(o -> o.type() == ChangeType.REPLACE_MEMBER && isNew(s, o.target()))
-            .filter(o -> s.wasReplaced(failed.name()) && !isStranded(s, o))
+            .filter(o -> s.isBeingReplaced(failed.name()) && !isStranded(s, o))
             .map(ClusterRecord.Operation::target);
     if (successor.isEmpty()) {
       return begin(
           s,
-          replacing(s, failed, why),
+          replacement(s, failed, why),
           ChangeType.REPLACE_MEMBER,
           "replaces " + failed.name() + " because " + why);
     }
@@ -282,11 +272,11 @@ public final class MembershipRules {
                 : new Step.RemoveMember(failed.name(), failed.entry().id(), why));
   }
 
-  /// The cluster's record if the voter's replacement begins now.
-  private static ClusterRecord replacing(Situation s, ListedMember voter, String why) {
+  /// The voter's replacement, if it begins now.
+  private static ClusterRecord.Replacement replacement(
+      Situation s, ListedMember voter, String why) {
     boolean degraded = voter.degraded() || s.isReplacedAsDegraded(voter);
-    return s.clusterRecord()
-        .replacing(new ClusterRecord.Replacement(voter.name(), s.observed().now(), why, degraded));
+    return new ClusterRecord.Replacement(voter.name(), s.observed().now(), why, degraded);
   }
 
   /// Whether its container is running but not ready. The replacement may need the capacity that its
@@ -550,8 +540,8 @@ public final class MembershipRules {
                 begin(
                     s,
                     move.filter(due -> due.optional() && due.voter().degraded())
-                        .map(due -> replacing(s, due.voter(), due.why()))
-                        .orElse(s.clusterRecord()),
+                        .map(due -> replacement(s, due.voter(), due.why()))
+                        .orElse(null),
                     move.isPresent() ? ChangeType.REPLACE_MEMBER : ChangeType.ADD_MEMBER,
                     reasonToAdd(s))));
   }
@@ -597,11 +587,11 @@ public final class MembershipRules {
   }
 
   private static Step begin(
-      Situation s, ClusterRecord clusterRecord, ChangeType kind, String reason) {
+      Situation s, ClusterRecord.@Nullable Replacement replaces, ChangeType kind, String reason) {
     int serial = s.nextSerial();
     String name = s.naming().member(serial);
     return new Step.UpdateClusterState(
-        clusterRecord.allocate(serial).begin(kind, name, s.observed().now(), reason),
+        s.clusterRecord().allocate(serial).begin(kind, name, s.observed().now(), reason, replaces),
         kind.text() + " begins with the new member " + name + ": " + reason);
   }
 }

@@ -33,6 +33,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +61,10 @@ public final class PodMapper {
 
   private static final int EXIT_OUT_OF_MEMORY = 75;
 
+  /// The scheduler's words for cordoned nodes.
+  private static final Pattern CORDONED_NODES =
+      Pattern.compile("(\\d{1,9}) node\\(s\\) were unschedulable");
+
   private PodMapper() {}
 
   public static PodState.Present state(
@@ -82,7 +88,12 @@ public final class PodMapper {
             name,
             node == null ? "" : node.zone(),
             !annotation(pod, Labels.AVOIDED_TOPOLOGY).isEmpty(),
-            messageOf(pod).filter(message -> message.contains("were unschedulable")).isPresent()));
+            cordons(pod)));
+  }
+
+  private static int cordons(Pod pod) {
+    Matcher found = CORDONED_NODES.matcher(messageOf(pod).orElse(""));
+    return found.find() ? Integer.parseInt(found.group(1)) : 0;
   }
 
   /// Differs after each start of the member.

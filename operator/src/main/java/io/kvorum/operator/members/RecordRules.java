@@ -40,9 +40,25 @@ public final class RecordRules {
               s.formed(s.observed().clusterId()), "recording the cluster ID"));
     }
     // Save ended outages first, so that a new outage is not counted from the old start time.
-    return s.observed().members().stream()
-        .sorted(Comparator.comparing(m -> m.record().outage() == null || !m.seesLeader()))
-        .flatMap(member -> remember(s, member));
+    return Stream.concat(
+        rememberReplacement(s).stream(),
+        s.observed().members().stream()
+            .sorted(Comparator.comparing(m -> m.record().outage() == null || !m.seesLeader()))
+            .flatMap(member -> remember(s, member)));
+  }
+
+  /// A replacement is a fact once its member has left. The retention policy needs that fact after
+  /// the operation has ended.
+  private static Optional<Step> rememberReplacement(Situation s) {
+    return s.replacement()
+        .filter(running ->
+            !running.equals(s.clusterRecord().lastReplacement())
+                && s.listKnown()
+                && s.listedMembers().stream()
+                    .noneMatch(listed -> hasName(s, listed, running.member())))
+        .map(done ->
+            new Step.UpdateClusterState(
+                s.clusterRecord().replaced(done), "recording the replacement of " + done.member()));
   }
 
   public static Stream<Step> remember(Situation s, ObservedMember member) {
@@ -340,7 +356,7 @@ public final class RecordRules {
         && member.record().node().isEmpty()) {
       return false;
     }
-    return (s.wasReplaced(member.name()) || s.isReplacementRequested(member.name()))
+    return s.wasReplaced(member.name())
         ? s.desired().retention().keepOnReplace()
         : s.desired().retention().keepOnScaleDown();
   }

@@ -242,12 +242,11 @@ public final class RepairRules {
   }
 
   private static String predecessor(Situation s, ObservedMember joining) {
-    ClusterRecord.Replacement latest = s.clusterRecord().lastReplacement();
-    return latest != null
-            && s.operationIs(ChangeType.REPLACE_MEMBER, joining.name())
-            && s.move().isEmpty()
-        ? latest.member()
-        : s.leaving().map(ListedMember::name).orElse("");
+    return s.replacement()
+        .filter(_ -> s.operationIs(ChangeType.REPLACE_MEMBER, joining.name()) && s.move().isEmpty())
+        .map(ClusterRecord.Replacement::member)
+        .or(() -> s.leaving().map(ListedMember::name))
+        .orElse("");
   }
 
   private static List<InitialMember> initialCluster(Situation s, ObservedMember starting) {

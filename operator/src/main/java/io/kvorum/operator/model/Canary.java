@@ -143,7 +143,8 @@ public record Canary(Situation s) {
   }
 
   /// Whether a voter has started as the first with the new settings, and only one of the operator
-  /// and the kubelet finds it well, although the others serve. Its outage counts from then on.
+  /// and the kubelet finds it well. The settings get the blame if others serve, or if they have
+  /// never worked. Its outage counts from then on.
   public boolean isUnready(ObservedMember member) {
     return member.record().phase().votes()
         && (member.answers() ? !member.isReady() : member.isReady() && !isNodeDown(member))
@@ -154,7 +155,7 @@ public record Canary(Situation s) {
         && s.hasQuorum()
         && hasNewSettings(member)
         && members().stream().noneMatch(this::worksWithNewSettings)
-        && members().stream().anyMatch(Canary::works);
+        && (members().stream().anyMatch(Canary::works) || isUnproven());
   }
 
   /// Whether the member's outage has lasted long enough to blame its settings.
@@ -186,10 +187,11 @@ public record Canary(Situation s) {
       return !(s.hasQuorum() ? drained > 1 : s.spread().isFatal(drained))
           || voters.stream().anyMatch(voter -> hasNewSettings(voter) && !hasMoved(voter));
     }
-    return isNodeDown(member)
-        && members().stream()
-            .anyMatch(
-                other -> !other.answers() && !isNodeDown(other) && failsWithNewSettings(other));
+    return s.awaitsScheduler(member)
+        || (isNodeDown(member)
+            && members().stream()
+                .anyMatch(other ->
+                    !other.answers() && !isNodeDown(other) && failsWithNewSettings(other)));
   }
 
   /// No node is recorded without a quorum.

@@ -35,10 +35,18 @@ public record ClusterRecord(
 
   /// The change in progress. It is saved with optimistic locking before the change is made, so only
   /// one of two operators can make it.
+  ///
+  /// @param replaces the replacement that it carries out. That ends with the operation, unless its
+  ///   member has left by then.
   public record Operation(
-      long id, ChangeType type, String target, Instant startedAt, String reason) {}
+      long id,
+      ChangeType type,
+      String target,
+      Instant startedAt,
+      String reason,
+      @Nullable Replacement replaces) {}
 
-  /// The latest replacement of a member.
+  /// The replacement of a member. It becomes the `lastReplacement` when that member has left.
   ///
   /// @param degraded whether the member was degraded when its replacement began
   public record Replacement(String member, Instant at, String reason, boolean degraded) {}
@@ -104,8 +112,13 @@ public record ClusterRecord(
   }
 
   public ClusterRecord begin(ChangeType type, String target, Instant now, String reason) {
+    return begin(type, target, now, reason, null);
+  }
+
+  public ClusterRecord begin(
+      ChangeType type, String target, Instant now, String reason, @Nullable Replacement replaces) {
     long id = lastOperationId + 1;
-    var begun = new Operation(id, type, target, now, reason);
+    var begun = new Operation(id, type, target, now, reason, replaces);
     return new ClusterRecord(
         bootstrapped,
         clusterId,
@@ -131,7 +144,7 @@ public record ClusterRecord(
         lastSeen);
   }
 
-  public ClusterRecord replacing(@Nullable Replacement replacement) {
+  public ClusterRecord replaced(Replacement replacement) {
     return new ClusterRecord(
         bootstrapped,
         clusterId,

@@ -104,8 +104,8 @@ public final class DataSafety {
     if (member.record().memberId() == null) {
       return member.seed() || volume.found();
     }
-    boolean replaced = s.wasReplaced(member.name()) || s.isReplacementRequested(member.name());
-    return !s.operationIs(ChangeType.REMOVE_MEMBER, member.name()) && (volume.found() || !replaced);
+    return !s.operationIs(ChangeType.REMOVE_MEMBER, member.name())
+        && (volume.found() || !s.wasReplaced(member.name()));
   }
 
   /// Whether an unrelated claim has the member's name.

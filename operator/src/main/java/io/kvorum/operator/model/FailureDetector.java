@@ -164,7 +164,7 @@ public final class FailureDetector {
   /// This stops the moves of all degraded voters, or two of them would be replaced in turns for
   /// ever.
   private boolean hasRelapsed(ObservedMember successor) {
-    ClusterRecord.Replacement latest = s.clusterRecord().lastReplacement();
+    ClusterRecord.Replacement latest = s.latestReplacement();
     StoreMemberRecord.Outage outage = successor.record().outage();
     Instant since = outage == null ? s.observed().now() : outage.since();
     return latest != null
@@ -172,7 +172,8 @@ public final class FailureDetector {
         && successor.seesLeader()
         && latest.degraded()
         && s.spread().voters().stream()
-            .allMatch(voter -> voter.serial() <= successor.serial() && !s.wasReplaced(voter.name()))
+            .allMatch(
+                voter -> voter.serial() <= successor.serial() && !s.isBeingReplaced(voter.name()))
         && since.isBefore(latest.at().plus(RELAPSE));
   }
 
@@ -225,11 +226,16 @@ public final class FailureDetector {
   private MemberDiagnosis ofProblem(PodState.Present pod) {
     return switch (pod.problem()) {
       case UNSCHEDULABLE ->
-          nodeAway(
-              Reason.UNSCHEDULABLE,
-              "its Pod cannot be scheduled",
-              Remedy.REPLACE_LATER,
-              "it needs a node that can take its Pod and its volume");
+          s.awaitsScheduler(member)
+              ? waits(
+                  Reason.UNSCHEDULABLE,
+                  "its Pod is not scheduled yet",
+                  "a node was uncordoned, so the scheduler tries again")
+              : nodeAway(
+                  Reason.UNSCHEDULABLE,
+                  "its Pod cannot be scheduled",
+                  Remedy.REPLACE_LATER,
+                  "it needs a node that can take its Pod and its volume");
       case IMAGE ->
           needsOwner(
               Reason.CANNOT_START,

@@ -79,11 +79,7 @@ public record Move(ListedMember voter, String why, Spread.Avoided avoided, boole
     return Stream.concat(
             own.stream()
                 .filter(s::isReplacedAsDegraded)
-                .map(listed ->
-                    offItsNode(
-                        s,
-                        listed,
-                        Objects.requireNonNull(s.clusterRecord().lastReplacement()).reason())),
+                .map(listed -> offItsNode(s, listed, s.replacement().orElseThrow().reason())),
             own.stream()
                 .filter(listed -> listed.degraded() && s.remediation(member(listed)).isDue())
                 .map(listed -> offItsNode(s, listed, s.diagnose(listed).why())))

@@ -31,9 +31,9 @@ public sealed interface PodState {
   /// Where the Pod runs. `node` and `zone` are empty if they are unknown.
   ///
   /// @param restricted whether the operator has kept the Pod away from other members
-  /// @param metCordon whether the scheduler says that it has left out a cordoned node
-  record Placement(String node, String zone, boolean restricted, boolean metCordon) {
-    public static final Placement NONE = new Placement("", "", false, false);
+  /// @param cordons how many cordoned nodes the scheduler left out when it last rejected the Pod
+  record Placement(String node, String zone, boolean restricted, int cordons) {
+    public static final Placement NONE = new Placement("", "", false, 0);
   }
 
   /// The Pod's phase.

@@ -43,13 +43,12 @@ public record Remediation(Situation s, ObservedMember member, MemberDiagnosis di
     if (moves) {
       due = Collections.max(List.of(due, Move.nextAttempt(s).orElse(due)));
     }
-    ClusterRecord.Replacement latest = s.clusterRecord().lastReplacement();
+    ClusterRecord.Replacement latest = s.latestReplacement();
     return Optional.of(
         latest == null
                 || latest.member().equals(member.name())
-                || (latest.degraded()
-                    && s.ownVoters().stream()
-                        .anyMatch(each -> each.healthy() && s.wasReplaced(each.name())))
+                || s.ownVoters().stream()
+                    .anyMatch(each -> each.healthy() && s.isReplacedAsDegraded(each))
                 || (!moves && outage.since().isBefore(latest.at()))
             ? due
             : Collections.max(List.of(due, latest.at().plus(policy.minTimeBetweenReplacements()))));

@@ -364,7 +364,18 @@ public final class Situation {
         ? node.cordoned()
         : (observed.nodes().isEmpty() || member.node().isEmpty())
             && pod != null
-            && pod.placement().metCordon();
+            && pod.placement().cordons() > 0
+            && !awaitsScheduler(member);
+  }
+
+  /// Whether a node has been uncordoned since the scheduler last rejected the member's Pod. That
+  /// verdict says nothing about the Pod's settings.
+  boolean awaitsScheduler(ObservedMember member) {
+    return member.pod() instanceof PodState.Present pod
+        && pod.problem() == PodState.Problem.UNSCHEDULABLE
+        && !observed.nodes().isEmpty()
+        && pod.placement().cordons()
+            > observed.nodes().values().stream().filter(NodeView::cordoned).count();
   }
 
   /// Where the member's next Pod must not run. A voter does not join another on their node unless
@@ -509,30 +520,36 @@ public final class Situation {
     return observed.members().stream().filter(m -> m.name().equals(name)).findFirst().orElse(null);
   }
 
-  /// Whether a StoreOperation asks to replace the member. Unlike `wasReplaced`, this still holds
-  /// after a later replacement has overwritten `lastReplacement`.
-  public boolean isReplacementRequested(String name) {
-    return observed.requests().stream()
-        .anyMatch(r -> r.type() == OperationType.REPLACE_MEMBER && r.member().equals(name));
+  /// The replacement that the running operation carries out.
+  public Optional<ClusterRecord.Replacement> replacement() {
+    return operation().map(ClusterRecord.Operation::replaces);
   }
 
-  /// Whether this member is the subject of the latest replacement.
+  public Optional<ClusterRecord.Replacement> replacementOf(String name) {
+    return replacement().filter(running -> running.member().equals(name));
+  }
+
+  /// The running replacement, or else the last one whose member has left.
+  ClusterRecord.@Nullable Replacement latestReplacement() {
+    return replacement().orElse(clusterRecord().lastReplacement());
+  }
+
+  public boolean isBeingReplaced(String name) {
+    return replacementOf(name).isPresent();
+  }
+
+  /// Whether a member that has left did so by a replacement, and not by a scale-down.
   public boolean wasReplaced(String name) {
-    ClusterRecord.Replacement latest = clusterRecord().lastReplacement();
-    return latest != null && latest.member().equals(name);
+    ClusterRecord.Replacement last = clusterRecord().lastReplacement();
+    return (last != null && last.member().equals(name))
+        || isBeingReplaced(name)
+        || observed.requests().stream()
+            .anyMatch(r -> r.type() == OperationType.REPLACE_MEMBER && r.member().equals(name));
   }
 
-  /// Whether the running operation replaces or removes this voter because it was degraded.
+  /// Whether the running operation replaces this voter because it was degraded.
   public boolean isReplacedAsDegraded(ListedMember voter) {
-    ClusterRecord.Replacement latest = clusterRecord().lastReplacement();
-    return latest != null
-        && latest.degraded()
-        && latest.member().equals(voter.name())
-        && (operationIs(ChangeType.REMOVE_MEMBER, voter.name())
-            || operation()
-                .filter(
-                    o -> o.type() == ChangeType.REPLACE_MEMBER && o.startedAt().equals(latest.at()))
-                .isPresent());
+    return replacementOf(voter.name()).filter(ClusterRecord.Replacement::degraded).isPresent();
   }
 
   public boolean operationIs(ChangeType kind, String target) {

@@ -177,7 +177,7 @@ final class BuggyPlanners {
 
   static Step ofSuccessors(DesiredState desired, ObservedState o) {
     Step step = PlannerSimulationTest.sound(desired, o);
-    ClusterRecord.Replacement replaced = o.clusterRecord().lastReplacement();
+    ClusterRecord.Replacement replaced = replacement(o.clusterRecord());
     boolean begins = step instanceof Step.CreateStoreMember || step instanceof Step.CreatePod;
     if (!begins
         || replaced == null
@@ -246,9 +246,15 @@ final class BuggyPlanners {
                 .isBefore(latest.at().plus(desired.failurePolicy().minTimeBetweenReplacements()));
     return tooSoon
             && step instanceof Step.UpdateClusterState(ClusterRecord next, var _)
-            && !Objects.equals(latest, next.lastReplacement())
+            && replacement(next) != null
+            && !Objects.equals(latest, replacement(next))
         ? new Step.Wait("it rests")
         : step;
+  }
+
+  private static ClusterRecord.@Nullable Replacement replacement(ClusterRecord record) {
+    ClusterRecord.Operation operation = record.operation();
+    return operation == null ? null : operation.replaces();
   }
 
   static Step ofWindows(DesiredState d, ObservedState o) {
@@ -478,7 +484,26 @@ final class BuggyPlanners {
   }
 
   static ObservedState withoutCordons(ObservedState o) {
-    return withNodes(o, node -> new NodeView(node.zone(), node.ready(), false, node.open()));
+    return withPods(
+        withNodes(o, node -> new NodeView(node.zone(), node.ready(), false, node.open())),
+        BuggyPlanners::withoutMetCordons);
+  }
+
+  private static PodState.Present withoutMetCordons(PodState.Present p) {
+    PodState.Placement at = p.placement();
+    return new PodState.Present(
+        p.uid(),
+        p.terminating(),
+        p.phase(),
+        p.ready(),
+        p.template(),
+        p.role(),
+        p.node(),
+        p.problem(),
+        p.restarts(),
+        p.exitCode(),
+        p.initialPeerUrls(),
+        new PodState.Placement(at.node(), at.zone(), at.restricted(), 0));
   }
 
   static ObservedState withoutRoom(ObservedState o) {

@@ -197,8 +197,6 @@ final class Chores {
     maybeEdit();
     world.runFor(Duration.ofMinutes(random.nextInt(1, 15)));
     sim().kubernetes.cordoned.clear();
-    // The scheduler goes first. Until it has, a Pod with untried settings counts as unschedulable.
-    sim().tick(Duration.ofSeconds(1));
   }
 
   private void loseNode() {

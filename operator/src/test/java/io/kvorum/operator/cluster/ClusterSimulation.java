@@ -969,7 +969,7 @@ public final class ClusterSimulation {
             FakeKubernetes.nodeName(pod.node),
             kubernetes.zone(pod.node),
             !pod.avoided.equals(Spread.Avoided.NOTHING),
-            pod.node < 0 && !kubernetes.cordoned.isEmpty()));
+            kubernetes.cordonsMetBy(pod)));
   }
 
   private MemberHealth health(String name) {

@@ -167,6 +167,87 @@ final class DegradedMemberSimulationTest {
     scenario.status.requireHealthy();
   }
 
+  /// Of two members, neither is ready without the other's answers.
+  @ParameterizedTest
+  @CsvSource({"1, false", "2, false", "2, true", "5, false"})
+  void unreadyCanary_stallsAClusterOfAnySize_untilTheEditIsUndone(
+      int replicas, boolean affectsAll) {
+    resize(replicas);
+    DesiredState.Templates old = world.desired.templates();
+    edit();
+    scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
+    world.afterTick =
+        () -> {
+          var pods = world.kubernetes.pods;
+          boolean any = pods.values().stream().anyMatch(pod -> pod.template.equals("new"));
+          pods.forEach((name, pod) ->
+              volume(name).failsProbes = affectsAll ? any : pod.template.equals("new"));
+        };
+    world.afterTick.run();
+    runMinutes(1);
+    assertThat(Stall.of(world.desired, world.observe())).isEmpty();
+    runMinutes(2);
+
+    assertThat(Stall.of(world.desired, world.observe()).map(Stall::why).orElse("none"))
+        .contains("it does not become ready", "revert the last spec change");
+    scenario.status.requireStalled();
+    world.use(world.desired.peerScheme(), old);
+    runMinutes(3);
+    scenario.status.requireHealthy();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 5})
+  void silentCanary_stallsAClusterOfAnySize(int replicas) {
+    resize(replicas);
+    edit();
+    scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
+    world.kubernetes.pods.forEach(
+        (name, pod) -> volume(name).missesCalls = pod.template.equals("new"));
+    runMinutes(6);
+
+    scenario.status.requireStalled();
+  }
+
+  @Test
+  void clusterThatWakesUnreadyWithAnEdit_stalls() {
+    resize(3);
+    world.scale(0);
+    runMinutes(1);
+    edit();
+    world.kubernetes.volumes.values().forEach(volume -> volume.failsProbes = true);
+    world.scale(3);
+    runMinutes(3);
+
+    scenario.status.requireReason(ConditionType.STALLED, Reason.POD_NOT_READY);
+  }
+
+  private void resize(int replicas) {
+    world.namesPodSettings = true;
+    world.kubernetes.nodes = 7;
+    world.scale(replicas);
+    runMinutes(3);
+  }
+
+  /// The Pod has the verdict from before until the scheduler tries again.
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void uncordonAfterAnEdit_stallsOnlyIfTheSchedulerRejectsThePodAgain(boolean anotherIsCordoned) {
+    resize(3);
+    int node = world.nodeOf("demo-3");
+    world.kubernetes.cordoned.addAll(anotherIsCordoned ? List.of(node, 6) : List.of(node));
+    assertThat(world.evict("demo-3")).isTrue();
+    edit();
+    runMinutes(5);
+
+    world.kubernetes.cordoned.remove(node);
+    assertThat(Stall.of(world.desired, world.observe())).isEmpty();
+
+    world.kubernetes.unplaceable.add("new");
+    world.tick(Duration.ofSeconds(1));
+    scenario.status.requireReason(ConditionType.STALLED, Reason.UNSCHEDULABLE);
+  }
+
   /// The edit gives its Pod a label or a proxy that keeps the operator out.
   @Test
   void canaryThatTheOperatorCannotReach_stalls() {
@@ -312,6 +393,39 @@ final class DegradedMemberSimulationTest {
     assertThat(world.kubernetes.clusterRecord.lastFailedMove()).isNotNull();
     assertThat(world.members()).containsExactly("demo-1", "demo-2", "demo-3");
     assertThat(new Situation(world.desired, world.observe()).wasReplaced("demo-2")).isFalse();
+  }
+
+  /// The world keeps a volume on a scale-down, and deletes it after a replacement.
+  @ParameterizedTest
+  @CsvSource({"false, 2, true", "true, 2, true", "false, 3, false", "true, 3, false"})
+  void volumeOfAVoterWhoseReplacementHasBegun_isKeptIfAScaleDownRemovesIt(
+      boolean cutOff, int replicas, boolean isKept) {
+    world.keepsOnScaleDown = true;
+    world.follow(true, List.of());
+    volume("demo-2").slow = !cutOff;
+    volume("demo-2").cutOff = cutOff;
+    scenario.awaitHealthyVoters(_ -> world.kubernetes.records.containsKey("demo-4"));
+
+    world.scale(replicas);
+    runMinutes(3);
+
+    assertThat(world.members()).hasSize(replicas).doesNotContain("demo-2");
+    assertThat(world.kubernetes.volumes.containsKey("demo-2")).isEqualTo(isKept);
+    assertThat(world.kubernetes.clusterRecord.lastReplacement() == null).isEqualTo(isKept);
+  }
+
+  @Test
+  void scaleDownAsASuccessorIsPromoted_replacesNobodyElse() {
+    world.keepsOnScaleDown = true;
+    world.follow(true, List.of());
+    volume("demo-2").cutOff = true;
+    scenario.awaitHealthyVoters(Step.Promote.class::isInstance);
+
+    world.scale(1);
+    runMinutes(3);
+
+    assertThat(world.members()).hasSize(1);
+    assertThat(world.kubernetes.volumes).containsOnlyKeys("demo-1", "demo-3", "demo-4");
   }
 
   @Test

@@ -70,6 +70,9 @@ final class FakeKubernetes {
     OptionalInt exitCode = OptionalInt.empty();
     PodState.Problem problem = PodState.Problem.NONE;
 
+    /// The cordoned nodes at the scheduler's last attempt.
+    int cordons;
+
     /// What its spec causes on any node.
     PodState.Problem defect = PodState.Problem.NONE;
 
@@ -294,6 +297,11 @@ final class FakeKubernetes {
     return views;
   }
 
+  /// The scheduler's word lags behind an uncordon, which only those can tell who see the nodes.
+  int cordonsMetBy(Pod pod) {
+    return pod.node >= 0 ? 0 : hidesNodes ? cordoned.size() : pod.cordons;
+  }
+
   boolean nodeAlive(Pod pod) {
     return pod.node >= 0 && !deadNodes.containsKey(pod.node);
   }
@@ -326,6 +334,9 @@ final class FakeKubernetes {
 
   private void schedule(String name, Pod pod, Instant now) {
     Volume volume = volumes.get(name);
+    if (pod.node < 0) {
+      pod.cordons = (int) views(now).values().stream().filter(NodeView::cordoned).count();
+    }
     if (pod.node >= 0 || pod.terminating || volume == null) {
       return;
     }

@@ -441,6 +441,7 @@ final class LostPodSimulationTest {
     assertThat(run.sim.world.store.voters()).hasSize(3);
   }
 
+  /// It fails with any settings, so it has a fault of its own, and gets the time of any learner.
   @ParameterizedTest
   @CsvSource({"NEWER, 3, 13", "WRONG, 3, 13", "WRONG, 5, 13"})
   void successorThatFailsWithTheOldSettings_isFollowedByOneThatWorks(
@@ -731,7 +732,8 @@ final class LostPodSimulationTest {
     run.sim.world.hasWitness = random.nextBoolean();
     run.beginChange(random);
     run.kept.addAll(List.of("demo-1", "demo-2"));
-    if (run.kubernetes.clusterRecord.lastReplacement() == null) {
+    if (run.kubernetes.clusterRecord.lastReplacement() == null
+        && new Situation(run.sim.world.desired, run.sim.world.observe()).replacement().isEmpty()) {
       run.kept.add("demo-3");
     }
     run.breakVersion(broken, any(random, List.of(Defect.values())));

@@ -263,7 +263,6 @@ final class PlanScript {
 
   private ClusterRecord clusterRecord(boolean formed, int voters) {
     String[] operation = cluster.getOrDefault("op", "").split(":", -1);
-    String[] replaced = cluster.getOrDefault("replaced", "").split(":", -1);
     return new ClusterRecord(
         formed,
         formed ? "c1" : null,
@@ -275,10 +274,9 @@ final class PlanScript {
                 ChangeType.valueOf(operation[0]),
                 operation[1],
                 ago(operation.length > 2 ? operation[2] : "0m"),
-                "test"),
-        replaced.length < 2
-            ? null
-            : new ClusterRecord.Replacement(replaced[0], ago(replaced[1]), "test", false),
+                "test",
+                replacement("replaces")),
+        replacement("replaced"),
         null,
         1,
         DataOrigin.NONE,
@@ -289,6 +287,13 @@ final class PlanScript {
             Optional.ofNullable(cluster.get("canary")).map(List::of).orElse(List.of()),
             Map.of(),
             0));
+  }
+
+  private ClusterRecord.@Nullable Replacement replacement(String key) {
+    String[] parts = cluster.getOrDefault(key, "").split(":", -1);
+    return parts.length < 2
+        ? null
+        : new ClusterRecord.Replacement(parts[0], ago(parts[1]), "test", false);
   }
 
   private static Instant ago(String minutes) {
@@ -472,6 +477,6 @@ final class PlanScript {
             line.getOrDefault("node", "").equals("UNBOUND") ? "" : line.getOrDefault("on", ""),
             line.getOrDefault("zone", ""),
             line.containsKey("restricted"),
-            line.containsKey("metCordon")));
+            line.containsKey("metCordon") ? 1 : 0));
   }
 }

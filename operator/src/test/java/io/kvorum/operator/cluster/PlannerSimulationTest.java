@@ -264,11 +264,11 @@ final class PlannerSimulationTest {
             new Bug(
                     "a Pod that never starts is waited for",
                     BuggyPlanners.seeing(BuggyPlanners.without(PodState.Problem.STUCK)))
-                .from(14),
+                .from(67),
             new Bug("volumes without records are not taken up", BuggyPlanners::ofLostRecords)
                 .from(11),
             Bug.inStatus("a planned restart counts as trouble", BuggyPlanners::ofOperations),
-            Bug.inStatus("a Pod that fits no node is not told", BuggyPlanners::ofProblems).from(24),
+            Bug.inStatus("a Pod that fits no node is not told", BuggyPlanners::ofProblems).from(25),
             Bug.inStatus(
                 "a deleted claim is not told",
                 o -> BuggyPlanners.withMembers(o, BuggyPlanners::asIfItStayed)),

@@ -59,6 +59,23 @@ final class PodMapperTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"12 node(s) were unschedulable, 12", "12 Insufficient cpu, 0"})
+  void cordons_areThoseThatTheSchedulerCounted(String words, int cordons) {
+    Pod pod =
+        parse(
+            """
+            metadata: {uid: u}
+            status: {conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable,
+              message: '0/15 nodes are available: %s, 3 node(s) had volume node affinity conflict.'}]}
+            """
+                .formatted(words),
+            Pod.class);
+
+    assertThat(PodMapper.state(Demo.settings(""), pod, Map.of(), NOW).placement().cordons())
+        .isEqualTo(cordons);
+  }
+
+  @ParameterizedTest
   @CsvSource({
     "cpu: 100m, running: {startedAt: @59}, 100",
     "cpu: 100m, running: {startedAt: @40}, 0",

@@ -349,7 +349,7 @@ final class StatusBuilderTest {
         restarts,
         OptionalInt.empty(),
         Set.of(url(1), url(2), url(3)),
-        new PodState.Placement("n", "north", false, false));
+        new PodState.Placement("n", "north", false, 0));
   }
 
   private static String url(int serial) {
