@@ -334,18 +334,17 @@ public final class MembershipRules {
                           next,
                           Step.StartsAs.EXISTING,
                           "the replacement must be running before the failed member is removed")));
-      case PodState.Present pod
-          when !pod.terminating()
-              && (s.needsNewPod(next, pod) || pod.phase() == PodState.Phase.FINISHED) ->
-          Optional.of(DataSafety.withoutPod(next, pod, "retrying with the current Pod spec"));
       case PodState.Present pod ->
-          pod.node().mayBeReady()
-                  && pod.phase() == PodState.Phase.RUNNING
-                  && pod.problem() == PodState.Problem.NONE
-              ? Optional.empty()
-              : Optional.of(
-                  new Step.Wait(name + " must start before the failed member is removed"));
+          RepairRules.retryTrial(s, next, pod).or(() -> awaitStart(name, pod));
     };
+  }
+
+  private static Optional<Step> awaitStart(String successor, PodState.Present pod) {
+    return pod.node().mayBeReady()
+            && pod.phase() == PodState.Phase.RUNNING
+            && pod.problem() == PodState.Problem.NONE
+        ? Optional.empty()
+        : Optional.of(new Step.Wait(successor + " must start before the failed member is removed"));
   }
 
   /// Gives up an optional move whose successor is rejected, fits no node or does not start.

@@ -154,6 +154,17 @@ public final class RepairRules {
     return Optional.empty();
   }
 
+  /// Renews the Pod of a successor on trial by the rules for a member that is down.
+  static Optional<Step> retryTrial(Situation s, ObservedMember successor, PodState.Present pod) {
+    if (pod.terminating()) {
+      return Optional.empty();
+    }
+    if (pod.phase() == PodState.Phase.FINISHED) {
+      return delete(successor, pod, "retrying with the current Pod spec");
+    }
+    return s.needsNewPod(successor, pod) ? retry(s, successor, pod, true) : Optional.empty();
+  }
+
   /// The next step towards the spec's settings for a member that does not work with others.
   private static Optional<Step> retry(
       Situation s, ObservedMember member, PodState.Present pod, boolean down) {

@@ -137,6 +137,9 @@ public record Canary(Situation s) {
           && s.catchUp(member).isEmpty()
           && !s.operationIsYoungerThan(FAILURE_LIMIT);
     }
+    if (s.isOnTrial(member)) {
+      return pod.problem() != PodState.Problem.NONE && !s.operationIsYoungerThan(FAILURE_LIMIT);
+    }
     return (pod.problem() != PodState.Problem.NONE || s.isCrashLooping(member))
         && (member.answers() ? isStranded(member) : !pod.ready() && !awaitsNode(member))
         && (!s.hasQuorum() || isOverdue(member));
