@@ -368,6 +368,7 @@ final class FaultScenario {
       Step step = planner.apply(world.desired, observed);
       verify(observed, step);
       discardDamaged();
+      disownRemoved();
       last = step;
       boolean rejected = !perform(step, world.kubernetes.stateVersion);
       if (settled.test(step)) {
@@ -405,6 +406,26 @@ final class FaultScenario {
         pod.terminating = true;
       }
     });
+  }
+
+  /// Once the StoreState is lost, only the owner knows that a volume on a dead node belongs to a
+  /// removed member, and not to a newer store. They follow the status when it asks about that one.
+  private void disownRemoved() {
+    FakeKubernetes kubernetes = world.kubernetes;
+    if (kubernetes.clusterRecord.clusterId() != null) {
+      return;
+    }
+    for (String name : List.copyOf(kubernetes.records.keySet())) {
+      Volume volume = kubernetes.volumes.get(name);
+      if (volume != null
+          && kubernetes.deadNodes.containsKey(volume.node)
+          && world.store.entries().stream().noneMatch(entry -> entry.member().equals(name))
+          && status.doubts(name)) {
+        kubernetes.records.remove(name);
+        kubernetes.pods.remove(name);
+        kubernetes.volumes.remove(name);
+      }
+    }
   }
 
   /// Whether a move has failed, and the operator has announced another attempt.

@@ -225,6 +225,13 @@ final class StatusChecker {
         .isPresent();
   }
 
+  /// Whether the owner is asked if this member's volume holds the store that they want.
+  boolean doubts(String member) {
+    return Stall.of(world.desired, world.observe())
+        .filter(stall -> stall.reason() == Reason.AMBIGUOUS_CLUSTER && stall.why().contains(member))
+        .isPresent();
+  }
+
   void requireHealthy() {
     reportNow();
     require(is("Ready") && !is("Degraded") && !is("Stalled"), "not healthy at rest");
