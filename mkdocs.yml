@@ -116,6 +116,7 @@ nav:
       - Back up and restore:
           - run/backups.md
           - run/destinations.md
+          - run/azure.md
           - run/restore.md
           - run/drills.md
       - Without Kubernetes:

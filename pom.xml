@@ -53,6 +53,9 @@
     <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <awssdk.version>2.59.7</awssdk.version>
+    <azure-blob.version>12.35.0</azure-blob.version>
+    <azure-http.version>1.1.6</azure-http.version>
+    <azure-identity.version>1.18.4</azure-identity.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <cron-utils.version>9.2.1</cron-utils.version>
@@ -89,6 +92,8 @@
     <xz.version>1.12</xz.version>
 
     <!-- Libraries that others bring in several versions -->
+    <azure-core.version>1.59.0</azure-core.version>
+    <azure-json.version>1.5.1</azure-json.version>
     <commons-codec.version>1.19.0</commons-codec.version>
     <guava.version>33.6.0-jre</guava.version>
     <httpcore.version>4.4.15</httpcore.version>
@@ -187,6 +192,16 @@
         <version>${bouncycastle.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>com.azure</groupId>
+        <artifactId>azure-core</artifactId>
+        <version>${azure-core.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.azure</groupId>
+        <artifactId>azure-json</artifactId>
+        <version>${azure-json.version}</version>
       </dependency>
       <dependency>
         <groupId>com.google.errorprone</groupId>

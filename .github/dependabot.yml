@@ -57,6 +57,14 @@ updates:
     groups:
       node: {update-types: [minor, patch]}
 
+  - package-ecosystem: npm
+    directory: /e2e/azurite
+    schedule: {interval: weekly}
+    cooldown: {default-days: 7}
+    commit-message: {prefix: e2e}
+    groups:
+      azurite: {update-types: [minor, patch]}
+
   - package-ecosystem: github-actions
     directory: /
     schedule: {interval: weekly}

@@ -16,6 +16,7 @@ get_all_tools() {
   build_go_programs || fail 'cannot build the Go test programs; see the errors above'
   get_python_clients || printf 'kvorum: cannot install the Python clients of etcd\n' >&2
   get_node_client || printf 'kvorum: cannot install the Node client of etcd\n' >&2
+  get_azurite || printf 'kvorum: cannot install Azurite\n' >&2
 }
 
 # A program that cannot be had is named, and its tests are skipped later.
@@ -105,15 +106,28 @@ get_python_clients() {
 }
 
 get_node_client() {
-  local source=$root/e2e/node packages
-  packages=$tool_cache/node-client-$(sha256sum <"$source/package-lock.json" | cut -c1-12)
+  local packages
+  get_node_packages node-client "$root/e2e/node" \
+    && write_tool nodeclient env "NODE_PATH=$packages/node_modules" "$(command -v node)" "$root/e2e/node/client.js"
+}
+
+# Later versions than 3.35 do not run on Node 20.
+get_azurite() {
+  local packages
+  get_node_packages azurite "$root/e2e/azurite" \
+    && write_tool azurite-blob "$(command -v node)" "$packages/node_modules/.bin/azurite-blob"
+}
+
+# get_node_packages NAME SOURCE: sets packages to a directory in the cache. Each version of the lock file has its own.
+get_node_packages() {
+  local source=$2
+  packages=$tool_cache/$1-$(sha256sum <"$source/package-lock.json" | cut -c1-12)
   if [ ! -e "$packages/complete" ]; then
-    printf 'kvorum: installing node-client into %s\n' "$tool_cache" >&2
+    printf 'kvorum: installing %s into %s\n' "$1" "$tool_cache" >&2
     mkdir -p "$packages"
     cp "$source"/package{,-lock}.json "$packages"
     (cd "$packages" && npm ci --ignore-scripts --no-audit --no-fund >&2 && touch complete) || return
   fi
-  write_tool nodeclient env "NODE_PATH=$packages/node_modules" "$(command -v node)" "$source/client.js"
 }
 
 # write_tool NAME WORD...: makes a command a program of target/tools/bin.

@@ -39,7 +39,7 @@
             <id>program-native-code</id>
             <phase>package</phase>
           </execution>
-          <!-- The member and the client share their jars here. Only the client has the AWS SDK, and each has its own logger. -->
+          <!-- The member and the client share their jars here. Only the client has the clouds' SDKs, and each has its own logger. -->
           <execution>
             <id>node-classpath</id>
             <phase>package</phase>
@@ -48,8 +48,8 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <excludeGroupIds>software.amazon.awssdk,software.amazon.eventstream,org.reactivestreams,org.apache.httpcomponents</excludeGroupIds>
-              <excludeArtifactIds>node-backup,node-client,node-cli,node-agent,node-discovery,node-ctl,slf4j-jdk14</excludeArtifactIds>
+              <excludeGroupIds>com.azure,com.microsoft.azure,io.projectreactor,software.amazon.awssdk,software.amazon.eventstream,org.reactivestreams,org.apache.httpcomponents</excludeGroupIds>
+              <excludeArtifactIds>node-backup,node-client,node-cli,node-agent,node-discovery,node-ctl,slf4j-jdk14,jackson-datatype-jsr310</excludeArtifactIds>
               <prefix>lib</prefix>
               <fileSeparator>/</fileSeparator>
               <pathSeparator>:</pathSeparator>

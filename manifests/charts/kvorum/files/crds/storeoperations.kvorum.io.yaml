@@ -272,6 +272,48 @@ spec:
                   saveTo:
                     description: Where the survivor's data is saved first.
                     properties:
+                      azure:
+                        description: A container of Azure Blob Storage.
+                        properties:
+                          account:
+                            description: Name of the storage account.
+                            maxLength: 24
+                            pattern: ^[a-z0-9]{3,24}$
+                            type: string
+                          container:
+                            description: Name of the container. It must exist.
+                            maxLength: 63
+                            pattern: ^[a-z0-9][a-z0-9-]{2,62}$
+                            type: string
+                          credentialsSecretRef:
+                            description: 'Secret with the key AZURE_STORAGE_KEY or
+                              AZURE_STORAGE_SAS_TOKEN. Default: the workload identity
+                              of the Job''s service account.'
+                            properties:
+                              name:
+                                description: Name of the object.
+                                maxLength: 253
+                                pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                type: string
+                            required:
+                            - name
+                            type: object
+                          endpoint:
+                            description: 'URL of the account''s Blob service. Default:
+                              https://ACCOUNT.blob.core.windows.net.'
+                            maxLength: 512
+                            pattern: ^https?://[\]\[A-Za-z0-9_.:-]+(/[A-Za-z0-9_./-]*)?$
+                            type: string
+                          prefix:
+                            description: 'Directory in the container. Default: its
+                              top.'
+                            maxLength: 512
+                            pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
+                            type: string
+                        required:
+                        - account
+                        - container
+                        type: object
                       s3:
                         description: A bucket of any store with the S3 API.
                         properties:
@@ -360,8 +402,9 @@ spec:
                         type: object
                     type: object
                     x-kubernetes-validations:
-                    - message: set exactly one of s3 and volume
-                      rule: has(self.s3) != has(self.volume)
+                    - message: set exactly one of s3, azure and volume
+                      rule: '[has(self.s3), has(self.azure), has(self.volume)].exists_one(x,
+                        x)'
                   survivor:
                     description: Name of the member whose data the cluster continues
                       with.
@@ -441,6 +484,48 @@ spec:
                     description: 'Where the backups are. Default: the destination
                       of the cluster''s StoreBackupSchedule.'
                     properties:
+                      azure:
+                        description: A container of Azure Blob Storage.
+                        properties:
+                          account:
+                            description: Name of the storage account.
+                            maxLength: 24
+                            pattern: ^[a-z0-9]{3,24}$
+                            type: string
+                          container:
+                            description: Name of the container. It must exist.
+                            maxLength: 63
+                            pattern: ^[a-z0-9][a-z0-9-]{2,62}$
+                            type: string
+                          credentialsSecretRef:
+                            description: 'Secret with the key AZURE_STORAGE_KEY or
+                              AZURE_STORAGE_SAS_TOKEN. Default: the workload identity
+                              of the Job''s service account.'
+                            properties:
+                              name:
+                                description: Name of the object.
+                                maxLength: 253
+                                pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                type: string
+                            required:
+                            - name
+                            type: object
+                          endpoint:
+                            description: 'URL of the account''s Blob service. Default:
+                              https://ACCOUNT.blob.core.windows.net.'
+                            maxLength: 512
+                            pattern: ^https?://[\]\[A-Za-z0-9_.:-]+(/[A-Za-z0-9_./-]*)?$
+                            type: string
+                          prefix:
+                            description: 'Directory in the container. Default: its
+                              top.'
+                            maxLength: 512
+                            pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
+                            type: string
+                        required:
+                        - account
+                        - container
+                        type: object
                       s3:
                         description: A bucket of any store with the S3 API.
                         properties:
@@ -529,8 +614,9 @@ spec:
                         type: object
                     type: object
                     x-kubernetes-validations:
-                    - message: set exactly one of s3 and volume
-                      rule: has(self.s3) != has(self.volume)
+                    - message: set exactly one of s3, azure and volume
+                      rule: '[has(self.s3), has(self.azure), has(self.volume)].exists_one(x,
+                        x)'
                   job:
                     description: Customizes the Job that restores.
                     properties:

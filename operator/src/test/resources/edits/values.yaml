@@ -55,6 +55,12 @@ s3.endpoint: {valid: ['https://s3.example.org'], wrong: ['https://missing.exampl
 s3.kmsKeyID: *name
 s3.prefix: *name
 s3.region: *name
+azure: {with: {s3: null, azure: {account: given, container: given}}}
+azure.account: *name
+azure.container: *name
+azure.credentialsSecretRef.name: *name
+azure.endpoint: {valid: ['https://blob.example.org'], wrong: ['https://missing.example.org']}
+azure.prefix: *name
 volume: {with: {s3: null, volume: {claimName: given}}}
 volume.claimName: *name
 volume.subPath: *name

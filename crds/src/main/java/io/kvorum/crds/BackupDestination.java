@@ -8,14 +8,17 @@ import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
 import org.jspecify.annotations.Nullable;
 
-/// Where backups are kept: a bucket or a volume.
+/// Where backups are kept: a bucket, a container in Azure or a volume.
 @ApiType
 @ValidationRule(
-    value = "has(self.s3) != has(self.volume)",
-    message = "set exactly one of s3 and volume")
+    value = "[has(self.s3), has(self.azure), has(self.volume)].exists_one(x, x)",
+    message = "set exactly one of s3, azure and volume")
 public record BackupDestination(
     @JsonPropertyDescription("A bucket of any store with the S3 API.") @Nullable S3 s3,
+    @JsonPropertyDescription("A container of Azure Blob Storage.") @Nullable Azure azure,
     @JsonPropertyDescription("A directory on a PersistentVolumeClaim.") @Nullable Claim volume) {
+  private static final String ENDPOINT = "^https?://[\\]\\[A-Za-z0-9_.:-]+(/[A-Za-z0-9_./-]*)?$";
+
   /// Where a URL names the bucket.
   public enum AddressingStyle implements ApiName {
     VIRTUAL_HOSTED,
@@ -36,7 +39,7 @@ public record BackupDestination(
               "Directory in the bucket, such as prod/orders. Default: the top of the bucket.")
           @Nullable String prefix,
       @Size(max = 512)
-          @Pattern("^https?://[\\]\\[A-Za-z0-9_.:-]+(/[A-Za-z0-9_./-]*)?$")
+          @Pattern(ENDPOINT)
           @JsonPropertyDescription(
               "URL of the S3 API, such as https://minio.example.org:9000. Default: AWS.")
           @Nullable String endpoint,
@@ -59,6 +62,32 @@ public record BackupDestination(
           @JsonPropertyDescription(
               "ID, alias or ARN of the KMS key that encrypts the objects. Default: the bucket's setting.")
           @Nullable String kmsKeyID) {}
+
+  /// A container of Azure Blob Storage, and how to reach it.
+  @ApiType
+  public record Azure(
+      @Required
+          @Size(max = 24)
+          @Pattern("^[a-z0-9]{3,24}$")
+          @JsonPropertyDescription("Name of the storage account.")
+          String account,
+      @Required
+          @Size(max = 63)
+          @Pattern("^[a-z0-9][a-z0-9-]{2,62}$")
+          @JsonPropertyDescription("Name of the container. It must exist.")
+          String container,
+      @Size(max = 512)
+          @Pattern(Api.PATH)
+          @JsonPropertyDescription("Directory in the container. Default: its top.")
+          @Nullable String prefix,
+      @Size(max = 512)
+          @Pattern(ENDPOINT)
+          @JsonPropertyDescription(
+              "URL of the account's Blob service. Default: https://ACCOUNT.blob.core.windows.net.")
+          @Nullable String endpoint,
+      @JsonPropertyDescription(
+              "Secret with the key AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN. Default: the workload identity of the Job's service account.")
+          @Nullable ObjectRef credentialsSecretRef) {}
 
   /// A directory on a volume.
   @ApiType

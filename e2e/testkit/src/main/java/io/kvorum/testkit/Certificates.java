@@ -2,9 +2,12 @@ package io.kvorum.testkit;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
 
 /// Creates test certificates with openssl in a directory: a CA named `ca`, and certificates that it
 /// signs.
@@ -185,5 +188,21 @@ public final class Certificates {
     if (result.exitCode() != 0) {
       throw new AssertionError(command + ": " + result.errors());
     }
+  }
+
+  /// Issues a certificate for an IP address, and returns a server's context with it. `NAME.p12`,
+  /// whose password is the name, also serves a client as a trust store.
+  public SSLContext serverContext(String name, String address) throws Exception {
+    issue(name, "IP:" + address);
+    openssl(
+        "pkcs12 -export -in %1$s.crt -inkey %1$s.key -passout pass:%1$s -out %1$s.p12"
+            .formatted(name)
+            .split(" ", -1));
+    char[] password = name.toCharArray();
+    var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+    keys.init(KeyStore.getInstance(Path.of(file(name + ".p12")).toFile(), password), password);
+    var context = SSLContext.getInstance("TLS");
+    context.init(keys.getKeyManagers(), null, null);
+    return context;
   }
 }

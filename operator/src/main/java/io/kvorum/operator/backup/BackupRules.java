@@ -8,6 +8,7 @@ import io.kvorum.crds.BackupDestination;
 import io.kvorum.crds.BackupType;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
+import io.kvorum.crds.ObjectRef;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StoreBackup;
@@ -163,13 +164,18 @@ final class BackupRules {
 
   private static String credentials(BackupDestination destination) {
     BackupDestination.S3 s3 = destination.s3();
-    if (s3 == null) {
+    if (destination.volume() != null) {
       return "that the members' user may write to PersistentVolumeClaim "
-          + Objects.requireNonNull(destination.volume()).claimName();
+          + destination.volume().claimName();
     }
-    return s3.credentialsSecretRef() == null
-        ? "the identity of the Job's service account, or set spec.destination.s3.credentialsSecretRef"
-        : "Secret " + s3.credentialsSecretRef().name();
+    ObjectRef secret =
+        s3 == null
+            ? Objects.requireNonNull(destination.azure()).credentialsSecretRef()
+            : s3.credentialsSecretRef();
+    return secret == null
+        ? "the identity of the Job's service account, or set spec.destination.%s.credentialsSecretRef"
+            .formatted(s3 == null ? "azure" : "s3")
+        : "Secret " + secret.name();
   }
 
   private static BackupStep start(StoreBackup backup, Facts facts) {

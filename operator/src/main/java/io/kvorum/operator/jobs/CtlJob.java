@@ -114,6 +114,10 @@ public final class CtlJob {
     if (s3 != null) {
       return joined("s3://" + s3.bucket(), s3.prefix());
     }
+    BackupDestination.Azure azure = destination.azure();
+    if (azure != null) {
+      return joined("azure://" + azure.account() + "/" + azure.container(), azure.prefix());
+    }
     BackupDestination.Claim volume = Objects.requireNonNull(destination.volume());
     return joined(CLAIMS + volume.claimName(), volume.subPath());
   }
@@ -126,6 +130,9 @@ public final class CtlJob {
   /// What tells one destination from another. Credentials are no part of it.
   public static String location(BackupDestination destination) {
     String endpoint = destination.s3() == null ? null : destination.s3().endpoint();
+    if (destination.azure() != null) {
+      endpoint = destination.azure().endpoint();
+    }
     return uri(destination) + (endpoint == null ? "" : " at " + endpoint.replaceFirst("/$", ""));
   }
 
@@ -189,6 +196,10 @@ public final class CtlJob {
 
   /// Adds the flags, credentials and volumes that the command needs to reach [#uri].
   public void reach(BackupDestination destination) {
+    if (destination.azure() != null) {
+      reach(destination.azure());
+      return;
+    }
     BackupDestination.S3 s3 = destination.s3();
     if (s3 == null) {
       String claim = Objects.requireNonNull(destination.volume()).claimName();
@@ -210,6 +221,22 @@ public final class CtlJob {
     if (s3.caSecretRef() != null) {
       mountSecret("s3-ca", s3.caSecretRef().name(), S3_CA_MOUNT, List.of("ca.crt"));
       flag("s3-cacert", S3_CA_MOUNT + "/ca.crt");
+    }
+  }
+
+  /// The Secret's keys are fixed: a SAS token is sent as it is, so a free choice would let a user
+  /// send any Secret to an endpoint.
+  private void reach(BackupDestination.Azure azure) {
+    if (azure.endpoint() != null) {
+      variables.add(new EnvVar("AZURE_STORAGE_SERVICE_ENDPOINT", azure.endpoint(), null));
+    }
+    if (azure.credentialsSecretRef() == null) {
+      // AKS gives a token only to Pods with this label.
+      pod.label("azure.workload.identity/use", "true");
+      return;
+    }
+    for (String key : List.of("AZURE_STORAGE_KEY", "AZURE_STORAGE_SAS_TOKEN")) {
+      variable(key, azure.credentialsSecretRef().name(), key, true);
     }
   }
 

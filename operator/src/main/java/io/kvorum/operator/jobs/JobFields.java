@@ -41,6 +41,12 @@ public enum JobFields {
               "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
               "set %2$s.s3.credentialsSecretRef"),
           new Advice("check AWS_\\w+", "$0 in the Secret of %2$s.s3.credentialsSecretRef"),
+          new Advice(
+              "set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN",
+              "$0 in the Secret of %2$s.azure.credentialsSecretRef"),
+          new Advice(
+              "give the Pod a workload identity",
+              "$0 by the ServiceAccount in %1$sjob.podTemplate"),
           new Advice("set the region", "set %2$s.s3.region"),
           new Advice("use path style", "set %2$s.s3.addressingStyle to Path"),
           new Advice("(the )?path style", "%2$s.s3.addressingStyle"),

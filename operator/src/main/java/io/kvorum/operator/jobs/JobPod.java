@@ -43,6 +43,8 @@ final class JobPod {
   /// What customizes the Job, by the name of its field. A later one goes on top.
   private final Map<String, JobSpec> layers = new LinkedHashMap<>();
 
+  private final Map<String, String> ownLabels = new TreeMap<>();
+
   JobPod(ClusterSettings settings, @Nullable JobSpec own) {
     this.settings = settings;
     if (settings.spec().job() != null) {
@@ -51,6 +53,10 @@ final class JobPod {
     if (own != null) {
       layers.put("job", own);
     }
+  }
+
+  void label(String name, String value) {
+    ownLabels.put(name, value);
   }
 
   /// The topmost value of a setting.
@@ -78,6 +84,7 @@ final class JobPod {
     return new ObjectMetaBuilder()
         .withAnnotations(all.allAnnotations())
         .withLabels(all.allLabels())
+        .addToLabels(ownLabels)
         .addToLabels("app.kubernetes.io/name", "kvorum")
         .addToLabels("app.kubernetes.io/component", "job")
         .addToLabels("app.kubernetes.io/managed-by", "kvorum-operator")

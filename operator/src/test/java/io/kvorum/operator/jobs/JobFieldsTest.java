@@ -25,6 +25,7 @@ final class JobFieldsTest {
           RECOVERY | Job j failed: x; see kubectl describe job j -n team     | Job j failed: x
           RECOVERY | Job j ran out of memory; raise it in job.resources      | Job j ran out of memory; raise it in spec.recoverQuorum.job.resources
           RECOVERY | 301; set the region to eu-1                             | 301; set spec.recoverQuorum.saveTo.s3.region to eu-1
+          BACKUP   | set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN, or give the Pod a workload identity | set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN in the Secret of spec.destination.azure.credentialsSecretRef, or give the Pod a workload identity by the ServiceAccount in spec.job.podTemplate
           RECOVERY | no data in /d: --data-dir is the directory with member/ | no data in /d
           """)
   void advice_namesFields(JobFields fields, String message, String expected) {

@@ -3,8 +3,10 @@ package io.kvorum.operator.jobs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Container;
+import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.BackupDestination;
 import io.kvorum.crds.JobSpec;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.objects.ClusterSettings;
@@ -55,6 +57,28 @@ final class JobPodTest {
 
     assertThat(Serialization.asJson(job.build(Demo.cluster(""), "job")))
         .contains("source-cacert/ca.crt", "source-cert/tls.crt", "source-key/tls.key");
+  }
+
+  @Test
+  void azure_getsAWorkloadIdentity_onlyWithoutASecret() {
+    Pod identity = reaching("");
+    assertThat(identity.getMetadata().getLabels())
+        .containsEntry("azure.workload.identity/use", "true");
+    assertThat(identity.getSpec().getServiceAccountName()).isEqualTo("backups");
+
+    Pod secret = reaching(", credentialsSecretRef: {name: azure}");
+    assertThat(secret.getMetadata().getLabels()).doesNotContainKey("azure.workload.identity/use");
+    assertThat(secret.getSpec().getContainers().getFirst().getEnv())
+        .map(each -> each.getValueFrom().getSecretKeyRef().getKey())
+        .containsExactly("AZURE_STORAGE_KEY", "AZURE_STORAGE_SAS_TOKEN");
+  }
+
+  private static Pod reaching(String more) {
+    CtlJob job = job(PodPolicy.DEFAULT, "", "podTemplate: {spec: {serviceAccountName: backups}}");
+    job.reach(
+        Serialization.unmarshal(
+            "azure: {account: acme, container: safe" + more + "}", BackupDestination.class));
+    return job.pod();
   }
 
   @Test

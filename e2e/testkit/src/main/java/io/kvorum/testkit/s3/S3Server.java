@@ -10,14 +10,11 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.KeyStore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import javax.net.ssl.KeyManagerFactory;
-import javax.net.ssl.SSLContext;
 
 /// A real S3 server, s3proxy, behind an [S3Filter]. It takes path-style requests for any region.
 ///
@@ -67,17 +64,8 @@ public final class S3Server implements AutoCloseable {
 
   /// Also serves TLS, with a certificate from the CA `ca.crt` of `certificates`. Returns the URL.
   public String serveTls(Certificates certificates) throws Exception {
-    certificates.issue("s3", "IP:" + address);
-    certificates.openssl(
-        "pkcs12 -export -in s3.crt -inkey s3.key -passout pass:s3 -out s3.p12".split(" ", -1));
-    char[] password = "s3".toCharArray();
-    var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-    keys.init(
-        KeyStore.getInstance(Path.of(certificates.file("s3.p12")).toFile(), password), password);
-    var context = SSLContext.getInstance("TLS");
-    context.init(keys.getKeyManagers(), null, null);
     var port = HttpsServer.create();
-    port.setHttpsConfigurator(new HttpsConfigurator(context));
+    port.setHttpsConfigurator(new HttpsConfigurator(certificates.serverContext("s3", address)));
     serve(port, TLS_PORT);
     return "https://" + address + ":" + TLS_PORT;
   }

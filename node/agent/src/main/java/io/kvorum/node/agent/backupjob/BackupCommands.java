@@ -35,8 +35,9 @@ public final class BackupCommands {
           .withFlags(ArchiveFlags.COMMON)
           .withDetails(
               """
-              URI is s3://BUCKET/PREFIX or a directory. Credentials come from AWS_ACCESS_KEY_ID and
-              AWS_SECRET_ACCESS_KEY, or from the AWS SDK's other sources. Name all members in
+              URI is s3://BUCKET/PREFIX, azure://ACCOUNT/CONTAINER/PREFIX or a directory. S3 takes
+              AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the AWS SDK's other sources. Azure takes
+              AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN or a workload identity. Name all members in
               --endpoints: ctl reads from a follower.
                 backup /backups --keep-last 7
                 backup s3://backups/demo --delta

@@ -84,7 +84,7 @@ sealed interface RestoreSource extends AutoCloseable {
       reject(run, ARCHIVE_FLAGS, "an archive, not one object");
       return new FromObject(run);
     }
-    if (!source.startsWith("s3://") && Files.isRegularFile(local(source))) {
+    if (!source.matches("(s3|azure)://.*") && Files.isRegularFile(local(source))) {
       reject(run, ARCHIVE_FLAGS, "an archive, not one file");
       return new FromFile(local(source));
     }
@@ -93,7 +93,7 @@ sealed interface RestoreSource extends AutoCloseable {
 
   /// Whether an address could be that of an object.
   private static boolean isInBucket(String source) {
-    return source.matches("s3://[^/]+/.*[^/]");
+    return source.matches("(s3:/|azure://[^/]+)/[^/]+/.*[^/]");
   }
 
   private static Path local(String source) {

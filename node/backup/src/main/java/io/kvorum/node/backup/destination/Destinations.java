@@ -9,22 +9,25 @@ public final class Destinations {
 
   private Destinations() {}
 
-  /// Opens `s3://bucket/prefix`, or a directory given as a path or as `file:///path`. Nothing in
-  /// the address is percent-encoded. No request is sent yet.
+  /// Opens `s3://bucket/prefix`, `azure://account/container/prefix`, or a directory given as a path
+  /// or as `file:///path`. Nothing in the address is percent-encoded. No request is sent yet.
   ///
   /// @throws IllegalArgumentException if the address or an option is wrong
   public static Destination open(String uri, S3Options options) {
-    // Only this branch loads the AWS SDK.
+    // Only its own branch loads a cloud's library.
     if (uri.startsWith(S3Address.SCHEME)) {
       return S3Destination.open(S3Address.parse(uri), options);
+    }
+    if (uri.startsWith(AzureAddress.SCHEME)) {
+      return AzureDestination.open(AzureAddress.parse(uri));
     }
     if (uri.startsWith(FILE + "/")) {
       return new DirectoryDestination(Path.of(uri.substring(FILE.length())));
     }
     if (uri.isBlank() || uri.matches("[A-Za-z][A-Za-z0-9+.-]*:/.*")) {
       throw new IllegalArgumentException(
-          "\"%s\" is no destination; give s3://BUCKET/PREFIX, file:///DIRECTORY or a directory's path"
-              .formatted(uri));
+          "\"%s\" is no destination; give s3://BUCKET/PREFIX, azure://ACCOUNT/CONTAINER/PREFIX, file:///DIRECTORY or a directory's path"
+              .formatted(uri.replaceFirst("\\?.*", "?...")));
     }
     return new DirectoryDestination(Path.of(uri));
   }

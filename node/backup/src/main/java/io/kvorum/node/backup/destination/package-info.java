@@ -1,5 +1,5 @@
-/// The places that keep backups: an S3 bucket or a directory. [Destinations] opens either as a
-/// [Destination].
+/// The places that keep backups: an S3 bucket, a container in Azure or a directory. [Destinations]
+/// opens each as a [Destination].
 @NullMarked
 package io.kvorum.node.backup.destination;
 

@@ -8,12 +8,14 @@ import io.kvorum.node.backup.destination.DestinationException.Kind;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.SequenceInputStream;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /// What every destination must do.
@@ -79,6 +81,36 @@ interface DestinationContract {
   }
 
   @Test
+  default void partsOfTwoWriters_doNotMix() throws IOException {
+    byte[] winner = bytes(S3Upload.partBytes(1), 1);
+    var firstHasSent = new CompletableFuture<Boolean>();
+    var secondHasSent = new CompletableFuture<Boolean>();
+    InputStream waiting =
+        followedBy(
+            winner,
+            () -> {
+              firstHasSent.complete(true);
+              secondHasSent.join();
+            });
+    CompletableFuture<Boolean> first =
+        CompletableFuture.supplyAsync(
+            () -> destination().create("raced", waiting), Thread::startVirtualThread);
+    CompletableFuture.anyOf(firstHasSent, first).join();
+
+    InputStream overtaken =
+        followedBy(
+            bytes(winner.length, 2),
+            () -> {
+              secondHasSent.complete(true);
+              first.join();
+            });
+    assertThat(destination().create("raced", overtaken)).isFalse();
+
+    assertThat(first).isCompletedWithValue(true);
+    assertThat(Arrays.mismatch(read("raced"), winner)).isEqualTo(-1);
+  }
+
+  @Test
   default void contentThatFails_leavesNoObject() {
     for (int length : List.of(10, S3Upload.partBytes(1) + 10)) {
       var lost = new IOException("the member went away");
@@ -124,6 +156,25 @@ interface DestinationContract {
     var bytes = new byte[length];
     new Random(seed).nextBytes(bytes);
     return bytes;
+  }
+
+  /// A stream that runs `atEnd` before it ends.
+  private static InputStream followedBy(byte[] content, Runnable atEnd) {
+    return new SequenceInputStream(
+        new ByteArrayInputStream(content),
+        new ByteArrayInputStream(new byte[0]) {
+          @Override
+          public synchronized int read(byte[] bytes, int offset, int count) {
+            atEnd.run();
+            return -1;
+          }
+
+          @Override
+          public synchronized long transferTo(OutputStream out) {
+            atEnd.run();
+            return 0;
+          }
+        });
   }
 
   static InputStream failingAfter(int length, IOException failure) {

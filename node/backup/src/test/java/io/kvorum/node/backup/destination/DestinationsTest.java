@@ -15,6 +15,10 @@ final class DestinationsTest {
       assertThat(S3Address.parse(uri).uri("a")).isEqualTo("s3://b/p/q/a");
     }
     assertThat(S3Address.parse("s3://b/").uri("")).isEqualTo("s3://b");
+    for (String uri : List.of("azure://acme/safe/p/q", "azure://acme/safe//p/q//")) {
+      assertThat(AzureAddress.parse(uri).uri("a")).isEqualTo("azure://acme/safe/p/q/a");
+    }
+    assertThat(AzureAddress.parse("azure://acme/safe/").uri("")).isEqualTo("azure://acme/safe");
     for (String uri : List.of("/p/q", "/p/./q/", "file:///p/q")) {
       assertThat(Destinations.open(uri, new S3Options(null, null, false, null, null)).uri("a"))
           .isEqualTo("file:///p/q/a");
@@ -28,6 +32,21 @@ final class DestinationsTest {
       assertThatIllegalArgumentException()
           .isThrownBy(() -> Destinations.open(uri, new S3Options(null, null, false, null, null)))
           .withMessageContaining("s3://BUCKET/PREFIX");
+    }
+  }
+
+  @Test
+  void mistypedAddressInAzure_isRejectedWithoutItsSasToken() {
+    for (String uri :
+        List.of(
+            "azure://acme",
+            "azure://acme.blob.core.windows.net/safe",
+            "azure://acme/safe/p?sig=secret",
+            "https://acme.blob.core.windows.net/safe?sig=secret")) {
+      assertThatIllegalArgumentException()
+          .isThrownBy(() -> Destinations.open(uri, new S3Options(null, null, false, null, null)))
+          .withMessageContaining("azure://ACCOUNT/CONTAINER/PREFIX")
+          .withMessageNotContaining("secret");
     }
   }
 
