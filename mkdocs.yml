@@ -102,6 +102,7 @@ nav:
           - run/threat-model.md
           - run/tls.md
           - run/users.md
+          - run/audit.md
           - Kubernetes permissions: run/permissions.md
           - Securing members: run/security.md
           - Limits and protections: run/limits.md

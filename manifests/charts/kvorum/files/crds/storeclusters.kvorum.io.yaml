@@ -688,6 +688,16 @@ spec:
                 description: Configuration of the store. Most fields correspond to
                   etcd's flags.
                 properties:
+                  auditLevel:
+                    description: 'What the members record in their audit log. Administration
+                      covers logins, users, roles, members, alarms, compactions, snapshots
+                      and each denied call. Writes adds each change of a key or a
+                      lease. It needs the engine Kvorum. Default: None.'
+                    enum:
+                    - None
+                    - Administration
+                    - Writes
+                    type: string
                   autoCompaction:
                     default:
                       mode: Pressure
@@ -1609,6 +1619,9 @@ spec:
                 the members
               rule: '!has(self.bootstrap) || !has(self.bootstrap.importFrom) || (self.engine
                 == ''Kvorum'' && self.tls.peer.source != ''None'')'
+            - message: upstream etcd has no audit log; remove config.auditLevel
+              rule: self.engine != 'Etcd' || !has(self.config.auditLevel) || self.config.auditLevel
+                == 'None'
           status:
             default:
               observedGeneration: -1

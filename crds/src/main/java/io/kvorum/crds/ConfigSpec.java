@@ -49,7 +49,18 @@ public record ConfigSpec(
         @Max(1000)
         @JsonPropertyDescription(
             "Upper limit for status.featureLevel. To keep a rollback possible, set it to the current level when you upgrade spec.version, and remove it afterwards. The engine Etcd ignores it. Default: no limit.")
-        @Nullable Integer maxFeatureLevel) {
+        @Nullable Integer maxFeatureLevel,
+    @JsonPropertyDescription(
+            "What the members record in their audit log. Administration covers logins, users, roles, members, alarms, compactions, snapshots and each denied call. Writes adds each change of a key or a lease. It needs the engine Kvorum. Default: None.")
+        @Nullable AuditLevel auditLevel) {
+
+  /// What the audit log records.
+  public enum AuditLevel implements ApiName {
+    NONE,
+    ADMINISTRATION,
+    WRITES
+  }
+
   /// What decides which revisions are compacted.
   public enum CompactionMode implements ApiName {
     PRESSURE,

@@ -41,6 +41,10 @@ import org.jspecify.annotations.Nullable;
     value =
         "!has(self.bootstrap) || !has(self.bootstrap.importFrom) || (self.engine == 'Kvorum' && self.tls.peer.source != 'None')",
     message = "bootstrap.importFrom needs the engine Kvorum, and TLS between the members")
+@ValidationRule(
+    value =
+        "self.engine != 'Etcd' || !has(self.config.auditLevel) || self.config.auditLevel == 'None'",
+    message = "upstream etcd has no audit log; remove config.auditLevel")
 public record StoreClusterSpec(
     @Default("3")
         @SpecReplicas

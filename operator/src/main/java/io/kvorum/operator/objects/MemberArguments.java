@@ -79,6 +79,9 @@ public final class MemberArguments {
     flag(flags, "max-request-bytes", config.maxRequestBytes());
     flag(flags, "max-txn-ops", config.maxTxnOps());
     flag(flags, "max-feature-level", settings.runsEtcd() ? null : config.maxFeatureLevel());
+    if (config.auditLevel() != null && config.auditLevel() != ConfigSpec.AuditLevel.NONE) {
+      flag(flags, "audit-level", config.auditLevel().text().toLowerCase(Locale.ROOT));
+    }
     ConfigSpec.AutoCompaction compaction = config.autoCompaction();
     // Upstream etcd lacks this mode, so the operator compacts for it.
     boolean byOperator =

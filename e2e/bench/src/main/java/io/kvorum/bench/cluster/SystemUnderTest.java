@@ -75,8 +75,12 @@ public record SystemUnderTest(
   }
 
   /// `etcd` (the tests' reference), `kvorum` (of this project), `NAME=PROGRAM`, or `NAME=CHECKOUT`
-  /// of a built Kvorum.
+  /// of a built Kvorum. Flags of the server may follow, each after a space.
   public static SystemUnderTest parse(String text) {
+    int flag = text.lastIndexOf(" --");
+    if (flag >= 0) {
+      return parse(text.substring(0, flag)).with(text.substring(flag + 1));
+    }
     String[] parts = text.split("=", 2);
     Path path =
         switch (text) {

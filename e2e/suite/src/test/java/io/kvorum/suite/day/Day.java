@@ -52,7 +52,14 @@ final class Day {
       Duration sessionTtl,
       int holders,
       boolean busyMachine,
-      List<String> flags) {}
+      List<String> flags) {
+
+    Form with(String flag) {
+      var more = new ArrayList<>(flags);
+      more.add(flag);
+      return new Form(phases, calm, fault, callTimeout, sessionTtl, holders, busyMachine, more);
+    }
+  }
 
   /// What happened in one phase.
   ///
@@ -91,6 +98,9 @@ final class Day {
         day.protections.clear();
         for (Phase phase : form.phases()) {
           outcomes.put(phase, day.live(phase));
+        }
+        if (flags.contains(AuditCheck.FLAG)) {
+          day.checkAuditLog();
         }
       } catch (AssertionError e) {
         throw new AssertionError(
@@ -183,13 +193,20 @@ final class Day {
   }
 
   private void compact() throws IOException {
-    String status = site.etcdctl("get", "any", "--write-out=json");
-    site.etcdctl(
-        "compact",
-        "--physical",
-        new ObjectMapper().readTree(status).at("/header/revision").asText());
+    site.etcdctl("compact", "--physical", Long.toString(revision()));
     site.etcdctl("defrag", "--cluster");
     work(form.calm());
+  }
+
+  private long revision() throws IOException {
+    String status = site.etcdctl("get", "any", "--write-out=json");
+    return new ObjectMapper().readTree(status).at("/header/revision").asLong();
+  }
+
+  private void checkAuditLog() throws IOException {
+    applications.close();
+    long last = revision();
+    AuditCheck.check(site.stopAndReadLogs(), last);
   }
 
   private void addUser() {
@@ -263,7 +280,7 @@ final class Day {
       now.addAll(Site.metrics(member, HEALTH_STEPS));
       Multiset<String> before = counters.getOrDefault(member.program(), ImmutableMultiset.of());
       if (protections.addAll(Multisets.difference(now, before))) {
-        log(member.name() + " has counted " + now + "\n" + member.program().errors());
+        log(member.name() + " has counted " + now + "\n" + Site.ordinaryLog(member));
       }
       counters.put(member.program(), now);
     }

@@ -65,6 +65,13 @@ final class OrdinaryDayIT {
     judge(new DayComparison(Day.run(Product.ETCD, WHOLE, directory), kvorum));
   }
 
+  @Test
+  @Tag("nightly")
+  void auditedDay_hasALineForEveryRevision_andNoSecret(@TempDir Path directory) throws Exception {
+    assertThat(Day.run(Product.KVORUM, SHORT.with(AuditCheck.FLAG), directory))
+        .containsOnlyKeys(SHORT.phases());
+  }
+
   private static void judge(DayComparison days) {
     System.out.println(days.table());
     assertThat(days.violations()).as(days::table).isEmpty();

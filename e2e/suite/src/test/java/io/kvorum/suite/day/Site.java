@@ -12,12 +12,15 @@ import io.kvorum.suite.members.Product;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Http;
+import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /// Three members of either product, as on Kubernetes: with TLS, users, 1Gi of memory and a volume
 /// of 8Gi each. Clients reach them through proxies, so all come from one address.
@@ -28,6 +31,7 @@ final class Site {
   static final int MEMBERS = 3;
   static final int LEADER = 0;
   static final int FOLLOWER = 1;
+  private static final int TAIL_LENGTH = 8_000;
 
   /// Go reads no other hosts file.
   private static final String WITH_HOSTS = "mount --bind \"$0\" /etc/hosts && exec \"$@\"";
@@ -37,6 +41,7 @@ final class Site {
   private final ProxiedNetwork network;
   private final LoadBalancer service;
   private final List<String> flags;
+  private final List<Program> processes = new ArrayList<>();
 
   /// The closer ends all that this starts.
   Site(Product product, Path directory, List<String> flags, Closer closer) throws Exception {
@@ -73,6 +78,7 @@ final class Site {
             .environment("JDK_JAVA_OPTIONS", "-XX:MaxRAM=1g")
             .with(member.flags("--", true, cluster.initialCluster(), "new").toArray(String[]::new))
             .with(flags.toArray(String[]::new)));
+    processes.add(member.program());
   }
 
   MemberProcess member(int index) {
@@ -176,7 +182,31 @@ final class Site {
     return series;
   }
 
+  /// Stops all members, and returns the lines of every process that they have had.
+  List<String> stopAndReadLogs() {
+    cluster.members().forEach(this::stop);
+    return processes.stream().flatMap(process -> process.errors().lines()).toList();
+  }
+
+  /// A member's log without its audit lines.
+  static String ordinaryLog(MemberProcess member) {
+    return member
+        .program()
+        .errors()
+        .lines()
+        .filter(line -> !AuditCheck.isAudit(line))
+        .collect(Collectors.joining("\n"));
+  }
+
   String logTails() {
-    return cluster.logTails();
+    return cluster.members().stream()
+        .map(member -> {
+          String log = ordinaryLog(member);
+          return "-- "
+              + member.name()
+              + "\n"
+              + log.substring(Math.max(0, log.length() - TAIL_LENGTH));
+        })
+        .collect(Collectors.joining("\n"));
   }
 }

@@ -61,6 +61,14 @@ final class MonitoringFlags {
           orDefault(choice("json", "console")),
           "json",
           "Log format: json or console.");
+  static final Flag<String> AUDIT_LEVEL =
+      works(
+          "audit-level",
+          LOGGING,
+          orDefault(choice("none", "administration", "writes")),
+          "none",
+          "What the audit log records: none; administration, with logins and denied calls; or also writes. Its lines go to --log-outputs, whatever --log-level is.");
+
   static final Flag<Duration> WARNING_APPLY_DURATION =
       works(
           "warning-apply-duration",
@@ -88,6 +96,7 @@ final class MonitoringFlags {
           LOG_OUTPUTS,
           LOG_LEVEL,
           LOG_FORMAT,
+          AUDIT_LEVEL,
           noEffect(
               "enable-log-rotation",
               LOGGING,

@@ -17,6 +17,7 @@ import java.util.Optional;
 /// @param clientTls the TLS settings for clients
 /// @param peerTls the TLS settings for peers
 /// @param logging the log level, format and outputs
+/// @param audit what the audit log records
 /// @param extensiveMetrics whether every gRPC method has a latency histogram
 /// @param http the allowed HTTP hosts, origins and APIs
 /// @param slowApply how long applying a batch may take before it is logged
@@ -37,6 +38,7 @@ public record NodeConfig(
     TlsFiles clientTls,
     TlsFiles peerTls,
     Logging logging,
+    AuditLevel audit,
     boolean extensiveMetrics,
     Http http,
     Duration slowApply,

@@ -86,6 +86,7 @@ public final class NodeConfigReader {
         clientTls(),
         peerTls(),
         logging(),
+        AuditLevel.valueOf(settings.value(MonitoringFlags.AUDIT_LEVEL).toUpperCase(Locale.ROOT)),
         settings.value(MonitoringFlags.METRICS).equals("extensive"),
         http(),
         settings.value(MonitoringFlags.WARNING_APPLY_DURATION),

@@ -34,6 +34,7 @@ final class MemberConfigs {
         config.comparisons(),
         new MemberConfig.Versions(Version.ETCD_API, Version.product()),
         config.auth(),
+        config.audit(),
         Optional.of(tls.witnesses()));
   }
 

@@ -11,6 +11,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
+import io.kvorum.node.config.AuditLevel;
 import io.kvorum.node.config.AuthSettings;
 import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.config.Retention;
@@ -280,6 +281,7 @@ public final class LocalCluster implements AutoCloseable {
           comparisons,
           new MemberConfig.Versions("3.6.11", "0.1.0"),
           auth,
+          AuditLevel.NONE,
           Optional.empty());
     }
 

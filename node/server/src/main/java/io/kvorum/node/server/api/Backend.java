@@ -9,6 +9,7 @@ import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.Share;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// What a client's call needs to be read or submitted, and answered. Its methods can be called from
 /// any thread and never block.
@@ -45,6 +46,9 @@ public interface Backend {
   Readers diskReaders();
 
   MemberCounters counters();
+
+  /// Null while the audit log is off.
+  @Nullable AuditLog audit();
 
   /// Reports how long a read of keys took, so that a slow one is logged.
   void readServed(long nanos, Share client, Supplier<String> request);

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.api;
 
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.raft.MemberId;
@@ -195,11 +196,25 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     Change(Backend backend, StreamObserver<T> client, Response<T> response) {
       super(backend, client);
       this.response = response;
+      if (audit != null) {
+        audit.isCovered = true;
+      }
+    }
+
+    @Override
+    public void fail(ApiError error) {
+      if (audit != null) {
+        audit.record(error.status());
+      }
+      super.fail(error);
     }
 
     @Override
     protected void succeeded(Answer answer) {
       if (answer instanceof Answer.MembersChanged(Cluster cluster)) {
+        if (audit != null) {
+          audit.record(Status.OK);
+        }
         respond(response.of(header(NO_REVISION), cluster));
       } else {
         throw Invariant.unreachable("a membership change is answered by the members");

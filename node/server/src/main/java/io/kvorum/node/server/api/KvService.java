@@ -176,6 +176,7 @@ public final class KvService implements BindableService {
       return;
     }
     if (command.isReadOnly()) {
+      AuditedCall.onlyReads();
       readOnly(command, CommandReader.isSerializable(request), client);
     } else {
       propose(

@@ -28,6 +28,9 @@ public abstract class UnaryCall<T> extends PendingCall {
   /// The call's permit. It is closed when the call ends.
   protected final Permit memory;
 
+  /// Null while the audit log is off.
+  protected final @Nullable AuditedCall audit;
+
   /// Until when [#awaitFreshState] may find Raft full; 0 if it was not called.
   private long readDeadlineNanos;
 
@@ -49,6 +52,7 @@ public abstract class UnaryCall<T> extends PendingCall {
     this.client = client;
     this.connection = connection;
     this.share = share;
+    this.audit = backend.audit() == null ? null : AuditedCall.KEY.get();
     this.memory = connection.permit(share);
     if (client != null && !(client instanceof ServerCallStreamObserver)) {
       // A lock must be able to remove its key.

@@ -4,6 +4,7 @@ import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.ArchiveCommand;
+import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.AuthRejection;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.CommandCheck;
@@ -130,7 +131,7 @@ public final class WriteAdmission {
   /// Proposes the command on behalf of a caller, or rejects it. Permissions are checked when the
   /// command is applied.
   public void propose(Command command, ClientIdentity.Credentials credentials, UnaryCall<?> call) {
-    new Write(call).identify(command, credentials);
+    new Write(call, call.audit).identify(command, credentials);
   }
 
   /// Proposes a command that needs no identity. A standby takes logins and its source's changes.
@@ -138,7 +139,9 @@ public final class WriteAdmission {
     if (command instanceof V2Command && standby.getAsBoolean()) {
       call.fail(ApiError.STANDBY);
     } else {
-      new Write(call).check(command);
+      // A login may be repeated or forwarded, so only its end tells its outcome.
+      new Write(call, command instanceof AuthCommand.Authenticate ? null : call.audit)
+          .check(command);
     }
   }
 
@@ -190,6 +193,7 @@ public final class WriteAdmission {
 
   private final class Write extends PendingCall {
     private final UnaryCall<?> call;
+    private final @Nullable AuditedCall audit;
     private State state = State.CHECKING;
 
     /// Only the encoding is kept. Small operations take far more memory when they are parsed.
@@ -208,9 +212,10 @@ public final class WriteAdmission {
     /// Until when it may find the pool or Raft full; 0 before the first time.
     private long deadlineNanos;
 
-    Write(UnaryCall<?> call) {
+    Write(UnaryCall<?> call, @Nullable AuditedCall audit) {
       super(call.eventLoop());
       this.call = call;
+      this.audit = audit;
     }
 
     void identify(Command command, ClientIdentity.Credentials credentials) {
@@ -387,6 +392,9 @@ public final class WriteAdmission {
 
     void propose() {
       enter(State.PROPOSED);
+      if (audit != null) {
+        audit.isCovered = true;
+      }
       backend.submit(Request.Proposal.of(CommandCodec.requestId(entry), entry, this));
     }
 
@@ -432,6 +440,9 @@ public final class WriteAdmission {
 
     private void answer(Answer answer) {
       enter(State.ANSWERED);
+      if (audit != null) {
+        audit.answered(() -> CommandCodec.decode(entry), answer);
+      }
       call.proposedAs(entry);
       call.completeWith(answer);
     }
@@ -439,6 +450,9 @@ public final class WriteAdmission {
     void fail(ApiError error) {
       Invariant.check(state != State.PROPOSED, "only Raft answers a proposed write");
       enter(State.ANSWERED);
+      if (audit != null) {
+        audit.isCovered = false;
+      }
       call.fail(error);
     }
 

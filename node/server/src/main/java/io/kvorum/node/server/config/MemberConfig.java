@@ -1,5 +1,6 @@
 package io.kvorum.node.server.config;
 
+import io.kvorum.node.config.AuditLevel;
 import io.kvorum.node.config.AuthSettings;
 import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.datadir.DataDirectory;
@@ -24,6 +25,7 @@ import java.util.Optional;
 /// @param comparisons when it compares its state with the other members'
 /// @param versions the versions that it publishes
 /// @param auth how users are authenticated
+/// @param audit what the audit log records
 /// @param witnessTls how it dials the other members' client URLs
 public record MemberConfig(
     Identity identity,
@@ -37,6 +39,7 @@ public record MemberConfig(
     NodeConfig.Comparisons comparisons,
     Versions versions,
     AuthSettings auth,
+    AuditLevel audit,
     Optional<PeerTls> witnessTls) {
 
   public MemberConfig {

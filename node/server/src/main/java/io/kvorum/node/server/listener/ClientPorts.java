@@ -1,11 +1,13 @@
 package io.kvorum.node.server.listener;
 
+import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.config.Url;
 import io.kvorum.node.proto.standby.StandbyGrpc;
+import io.kvorum.node.server.api.AuditLog;
 import io.kvorum.node.server.api.auth.AdminPort;
 import io.kvorum.node.server.http.gateway.JsonGateway;
 import io.kvorum.node.server.http.metrics.MemberMetrics;
@@ -130,7 +132,7 @@ public final class ClientPorts implements ClientListeners {
     metrics.grpc().register(services);
     JsonGateway gateway =
         config.http().gateway()
-            ? new JsonGateway(services, metrics.grpc(), maxMessageBytes())
+            ? new JsonGateway(audited(services), metrics.grpc(), maxMessageBytes())
             : null;
     HttpHandler pages =
         new MemberHttpHandler(
@@ -147,11 +149,7 @@ public final class ClientPorts implements ClientListeners {
       var admin = new AdminPort(config.auth(), status::isStandby);
       ports.listenApart(
           listener,
-          new Ports.Content(
-              services.stream()
-                  .map(service -> ServerInterceptors.intercept(service, admin))
-                  .toList(),
-              null),
+          new Ports.Content(audited(behind(admin, services)), null),
           Objects.requireNonNull(adminTls));
     }
     // Without authentication, any client could change or open a standby.
@@ -162,12 +160,22 @@ public final class ClientPorts implements ClientListeners {
                     || !service.getServiceDescriptor().getName().equals(StandbyGrpc.SERVICE_NAME))
             .toList();
     boolean apart = !config.listen().clientHttpUrls().isEmpty();
-    listen(config.listen().clientUrls(), new Ports.Content(offered, apart ? null : pages));
+    listen(config.listen().clientUrls(), new Ports.Content(audited(offered), apart ? null : pages));
     listen(config.listen().clientHttpUrls(), new Ports.Content(List.of(), pages));
     Stream.of(config.listen().clientUrls(), config.listen().clientHttpUrls())
         .flatMap(List::stream)
         .distinct()
         .forEach(ClientPorts::logServing);
+  }
+
+  private List<ServerServiceDefinition> audited(List<ServerServiceDefinition> services) {
+    AuditLog log = AuditLog.of(config.audit());
+    return log == null ? services : behind(log, services);
+  }
+
+  private static List<ServerServiceDefinition> behind(
+      ServerInterceptor interceptor, List<ServerServiceDefinition> services) {
+    return services.stream().map(each -> ServerInterceptors.intercept(each, interceptor)).toList();
   }
 
   /// Logs etcd's exact messages, because many tools wait for them.

@@ -99,7 +99,8 @@ final class LocalComponents {
               config.auth(),
               timing.requestTimeoutMillis(),
               view.appliedIndex(),
-              this::drainsClients);
+              this::drainsClients,
+              backend.audit() != null);
       lessor =
           new Lessor(
               LeaseSettings.standard(timing.tickMillis(), timing.electionTicks()),

@@ -16,6 +16,7 @@ import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.server.api.ApiErrors;
+import io.kvorum.node.server.api.AuditLog;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.Readers;
 import io.kvorum.node.server.api.watch.WatchSource;
@@ -40,6 +41,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// The member as services, health checks and metrics see it. The Raft stage publishes its state
 /// here, as plain values, after each run.
@@ -52,6 +54,7 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
 
   private final MemberConfig config;
   private final Parts parts;
+  private final @Nullable AuditLog audit;
   private final RaftStatus raft;
   private final MemberCounters counters = new MemberCounters();
   private final PageCounts pageCounts = new PageCounts();
@@ -80,6 +83,7 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
     this.config = config;
     this.raft = raft;
     this.parts = parts;
+    this.audit = AuditLog.of(config.audit());
   }
 
   /// Publishes the replica's state. Runs on the Raft loop.
@@ -173,6 +177,11 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
   @Override
   public Readers diskReaders() {
     return parts.diskReaders();
+  }
+
+  @Override
+  public @Nullable AuditLog audit() {
+    return audit;
   }
 
   @Override

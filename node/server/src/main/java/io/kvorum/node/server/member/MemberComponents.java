@@ -122,7 +122,7 @@ final class MemberComponents {
             local.lessor,
             local.ids,
             storage.views,
-            local.backend.counters(),
+            local.backend,
             api.space::whenCharged);
     Runnable v2 = api.v2.periodicTask(local.backend);
     Timers.every(

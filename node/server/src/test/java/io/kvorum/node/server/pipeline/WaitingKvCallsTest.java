@@ -71,6 +71,7 @@ final class WaitingKvCallsTest {
                     case "pageCounts" -> new PageCounts();
                     case "slowReaders" -> readers;
                     case "memory" -> memory;
+                    case "audit" -> null;
                     case "submit" -> proposed.add((Request.Proposal) arguments[0]);
                     default -> throw new UnsupportedOperationException(method.getName());
                   });

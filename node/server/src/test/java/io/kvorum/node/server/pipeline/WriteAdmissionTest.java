@@ -2,6 +2,8 @@ package io.kvorum.node.server.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Status;
+import io.kvorum.node.config.AuditLevel;
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
@@ -11,6 +13,7 @@ import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Compare;
+import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.MemberId;
@@ -18,6 +21,8 @@ import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
+import io.kvorum.node.server.api.AuditLog;
+import io.kvorum.node.server.api.AuditedCall;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.WriteAdmission;
@@ -25,11 +30,15 @@ import io.kvorum.node.server.pipeline.scheduling.Allowance;
 import io.kvorum.node.server.pipeline.scheduling.WriteCost;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.server.status.RaftStatus;
+import io.kvorum.node.transport.http.HttpCall;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.rpc.ApiError;
+import io.kvorum.node.transport.rpc.Methods;
 import java.lang.reflect.Proxy;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -39,6 +48,8 @@ final class WriteAdmissionTest {
 
   private final List<Request.Proposal> proposed = new ArrayList<>();
   private final List<ApiError> errors = new ArrayList<>();
+  private final List<String> audited = new ArrayList<>();
+  private final AuditLog audit = new AuditLog(AuditLevel.WRITES, audited::add);
   private final MemoryStore store = new MemoryStore();
   private final Backend member =
       (Backend)
@@ -51,6 +62,7 @@ final class WriteAdmissionTest {
                     case "retainView" -> KvStateMachine.open(store).view();
                     case "counters" -> new MemberCounters();
                     case "memory" -> new ClientMemory(1 << 20);
+                    case "audit" -> audit;
                     case "submit" -> proposed.add((Request.Proposal) arguments[0]);
                     default -> throw new UnsupportedOperationException(method.getName());
                   });
@@ -129,6 +141,30 @@ final class WriteAdmissionTest {
     admission.drain();
     assertThat(proposed).isEmpty();
     assertThat(errors).hasSize(1);
+  }
+
+  @Test
+  void write_isAudited_afterItsClientHasLeft_andIfItsOutcomeIsUnknown() {
+    var client = new HttpCall.Client(new InetSocketAddress(0), false, "alice", "");
+    for (Answer answer :
+        List.of(
+            new Answer.Applied(new Outcome.PutDone(7, null)),
+            new Answer.TimedOut(Answer.Cause.LEADER_FAILED))) {
+      hasClientLeft = false;
+      Runnable leaving =
+          () -> {
+            propose(PUT);
+            hasClientLeft = true;
+            AuditedCall.KEY.get().closed(Status.CANCELLED);
+          };
+      AuditLog.within(
+          audit, HttpCall.of("PUT", "/", Map.of(), client), Methods.Audit.WRITE, leaving);
+      answerFirst(answer);
+    }
+
+    assertThat(audited).hasSize(2).allMatch(line -> line.contains("\"key\":\"k\""));
+    assertThat(audited.getFirst()).contains("alice", "\"result\":\"ok\",\"revision\":7");
+    assertThat(audited.getLast()).contains("\"result\":\"unknown\"").doesNotContain("revision");
   }
 
   @Test

@@ -31,10 +31,13 @@ final class JournalEncoder extends EncoderBase<ILoggingEvent> {
 
   @Override
   public byte[] encode(ILoggingEvent event) {
-    byte[] line = lines.encode(event);
+    return message(lines.encode(event), event.getLevel());
+  }
+
+  static byte[] message(byte[] line, Level level) {
     byte[] head =
         "PRIORITY=%d\nSYSLOG_IDENTIFIER=kvorum\nMESSAGE\n"
-            .formatted(priority(event.getLevel()))
+            .formatted(priority(level))
             .getBytes(StandardCharsets.US_ASCII);
     return ByteBuffer.allocate(head.length + Long.BYTES + line.length)
         .order(ByteOrder.LITTLE_ENDIAN)

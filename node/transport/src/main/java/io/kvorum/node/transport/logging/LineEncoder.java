@@ -53,6 +53,14 @@ final class LineEncoder extends EncoderBase<ILoggingEvent> {
     return line.append('\n').toString().getBytes(StandardCharsets.UTF_8);
   }
 
+  /// Encodes a line of the audit log from its JSON fields. Finding a caller would cost too much.
+  byte[] audit(Instant time, String fields) {
+    var line = new StringBuilder(fields.length() + 128);
+    TIME.formatTo(time, line.append(console ? "" : "{\"level\":\"info\",\"ts\":\""));
+    line.append(console ? "\tinfo\taudit\taudit\t{" : "\",\"logger\":\"audit\",\"msg\":\"audit\",");
+    return line.append(fields).append("}\n").toString().getBytes(StandardCharsets.UTF_8);
+  }
+
   private static void json(StringBuilder line, ILoggingEvent event) {
     line.append("{\"level\":\"").append(level(event)).append("\",\"ts\":\"").append(time(event));
     line.append("\",\"logger\":");

@@ -16,7 +16,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.LinkedHashSet;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.ReentrantLock;
@@ -58,6 +58,8 @@ public final class Logs {
 
   private static final List<LogQueue> QUEUES = new CopyOnWriteArrayList<>();
 
+  private static volatile List<Output> outputs = List.of();
+
   /// Guards the two fields below. Nobody holds it while waiting for an output.
   private static final ReentrantLock ORDER = new ReentrantLock();
 
@@ -75,9 +77,9 @@ public final class Logs {
     var context = (LoggerContext) LoggerFactory.getILoggerFactory();
     Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
     root.detachAndStopAllAppenders();
-    for (String output : new LinkedHashSet<>(logging.outputs())) {
-      root.addAppender(appender(context, logging.console(), output));
-    }
+    var names = logging.outputs().stream().distinct();
+    outputs = names.map(name -> appender(context, logging.console(), name)).toList();
+    outputs.forEach(root::addAppender);
     Level level = level(logging.level());
     root.setLevel(level);
     limitLibraryLogs(context, level);
@@ -120,6 +122,19 @@ public final class Logs {
   public static boolean isMuted() {
     BooleanSupplier condition = MUTED.get();
     return condition != null && condition.getAsBoolean();
+  }
+
+  /// Writes an audit line from its JSON fields, whatever the level and however often it repeats.
+  public static void audit(String fields) {
+    Instant now = Instant.now();
+    ORDER.lock();
+    try {
+      if (!hasEnded) {
+        outputs.forEach(output -> output.audit(now, fields));
+      }
+    } finally {
+      ORDER.unlock();
+    }
   }
 
   /// Changes the log level.
@@ -170,7 +185,7 @@ public final class Logs {
     var lines = new LineEncoder(console);
     LogQueue queue = LogQueue.start(output, stream(output));
     QUEUES.add(queue);
-    var appender = new Output(output.equals(JOURNAL) ? new JournalEncoder(lines) : lines, queue);
+    var appender = new Output(lines, output.equals(JOURNAL), queue);
     appender.setContext(context);
     appender.start();
     return appender;
@@ -178,13 +193,22 @@ public final class Logs {
 
   /// Encodes each line on the thread that logs it, and queues it unless the log has ended.
   private static final class Output extends UnsynchronizedAppenderBase<ILoggingEvent> {
+    private final LineEncoder lines;
     private final Encoder<ILoggingEvent> encoder;
     private final LogQueue queue;
     private final RepeatedLines repeated = new RepeatedLines();
 
-    Output(Encoder<ILoggingEvent> encoder, LogQueue queue) {
-      this.encoder = encoder;
+    Output(LineEncoder lines, boolean isJournal, LogQueue queue) {
+      this.lines = lines;
+      this.encoder = isJournal ? new JournalEncoder(lines) : lines;
       this.queue = queue;
+    }
+
+    void audit(Instant time, String fields) {
+      queue.addAudit(lost -> {
+        byte[] line = lines.audit(time, lost == 0 ? fields : fields + ",\"lost\":" + lost);
+        return encoder instanceof JournalEncoder ? JournalEncoder.message(line, Level.INFO) : line;
+      });
     }
 
     @Override

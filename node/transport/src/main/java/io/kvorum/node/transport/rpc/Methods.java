@@ -24,6 +24,7 @@ public final class Methods {
       boolean servedByLearner,
       Accounting accounting,
       Proxying proxying,
+      Audit audit,
       List<String> jsonPaths) {
 
     public Method {
@@ -68,85 +69,93 @@ public final class Methods {
     OWN
   }
 
+  /// When a call gets a line in the audit log: only if it is denied, at every level, or also at the
+  /// level for writes. A denied call always gets one.
+  public enum Audit {
+    DENIED,
+    ADMIN,
+    WRITE
+  }
+
   private static final String HEALTH = "grpc.health.v1.Health/";
 
-  /// Each service, then its methods: name, callers, served by a learner, accounting, proxying, JSON
-  /// paths.
+  /// Each service, then its methods: name, callers, served by a learner, accounting, proxying,
+  /// audit, JSON paths.
   private static final String TABLE =
       """
       etcdserverpb.KV
-        Range                 HANDLER  yes  HANDLER  CACHE    kv/range
-        RangeStream           HANDLER  yes  HANDLER  REWRITE
-        Put                   HANDLER  no   HANDLER  REWRITE  kv/put
-        DeleteRange           HANDLER  no   HANDLER  REWRITE  kv/deleterange
-        Txn                   HANDLER  no   HANDLER  REWRITE  kv/txn
-        Compact               HANDLER  no   COUNT    REWRITE  kv/compaction
+        Range                 HANDLER  yes  HANDLER  CACHE    DENIED  kv/range
+        RangeStream           HANDLER  yes  HANDLER  REWRITE  DENIED
+        Put                   HANDLER  no   HANDLER  REWRITE  WRITE   kv/put
+        DeleteRange           HANDLER  no   HANDLER  REWRITE  WRITE   kv/deleterange
+        Txn                   HANDLER  no   HANDLER  REWRITE  WRITE   kv/txn
+        Compact               HANDLER  no   COUNT    REWRITE  ADMIN   kv/compaction
       etcdserverpb.Watch
-        Watch                 HANDLER  no   HANDLER  OWN      watch
+        Watch                 HANDLER  no   HANDLER  OWN      DENIED  watch
       etcdserverpb.Lease
-        LeaseGrant            HANDLER  no   COUNT    FORWARD  lease/grant
-        LeaseRevoke           HANDLER  no   COUNT    REWRITE  lease/revoke kv/lease/revoke
-        LeaseKeepAlive        HANDLER  no   HANDLER  OWN      lease/keepalive
-        LeaseTimeToLive       HANDLER  no   HANDLER  REWRITE  lease/timetolive kv/lease/timetolive
-        LeaseLeases           HANDLER  no   HANDLER  FORWARD  lease/leases kv/lease/leases
+        LeaseGrant            HANDLER  no   COUNT    FORWARD  WRITE   lease/grant
+        LeaseRevoke           HANDLER  no   COUNT    REWRITE  WRITE   lease/revoke kv/lease/revoke
+        LeaseKeepAlive        HANDLER  no   HANDLER  OWN      DENIED  lease/keepalive
+        LeaseTimeToLive       HANDLER  no   HANDLER  REWRITE  DENIED  lease/timetolive kv/lease/timetolive
+        LeaseLeases           HANDLER  no   HANDLER  FORWARD  DENIED  lease/leases kv/lease/leases
       etcdserverpb.Cluster
-        MemberAdd             ROOT     no   COUNT    FORWARD  cluster/member/add
-        MemberRemove          ROOT     no   COUNT    FORWARD  cluster/member/remove
-        MemberUpdate          ROOT     no   COUNT    FORWARD  cluster/member/update
-        MemberList            USER     no   REPEAT   OWN      cluster/member/list
-        MemberPromote         ROOT     no   COUNT    FORWARD  cluster/member/promote
+        MemberAdd             ROOT     no   COUNT    FORWARD  ADMIN   cluster/member/add
+        MemberRemove          ROOT     no   COUNT    FORWARD  ADMIN   cluster/member/remove
+        MemberUpdate          ROOT     no   COUNT    FORWARD  ADMIN   cluster/member/update
+        MemberList            USER     no   REPEAT   OWN      DENIED  cluster/member/list
+        MemberPromote         ROOT     no   COUNT    FORWARD  ADMIN   cluster/member/promote
       etcdserverpb.Maintenance
-        Alarm                 HANDLER  no   COUNT    FORWARD  maintenance/alarm
-        Status                USER     yes  REPEAT   FORWARD  maintenance/status
-        Defragment            ROOT     no   COUNT    FORWARD  maintenance/defragment
-        Hash                  ROOT     no   COUNT    FORWARD  maintenance/hash
-        HashKV                ROOT     no   COUNT    FORWARD  maintenance/hashkv
-        Snapshot              ROOT     yes  HANDLER  FORWARD  maintenance/snapshot
-        MoveLeader            ROOT     no   COUNT    FORWARD  maintenance/transfer-leadership
-        Downgrade             ROOT     no   COUNT    FORWARD  maintenance/downgrade
+        Alarm                 HANDLER  no   COUNT    FORWARD  ADMIN   maintenance/alarm
+        Status                USER     yes  REPEAT   FORWARD  DENIED  maintenance/status
+        Defragment            ROOT     no   COUNT    FORWARD  ADMIN   maintenance/defragment
+        Hash                  ROOT     no   COUNT    FORWARD  DENIED  maintenance/hash
+        HashKV                ROOT     no   COUNT    FORWARD  DENIED  maintenance/hashkv
+        Snapshot              ROOT     yes  HANDLER  FORWARD  ADMIN   maintenance/snapshot
+        MoveLeader            ROOT     no   COUNT    FORWARD  ADMIN   maintenance/transfer-leadership
+        Downgrade             ROOT     no   COUNT    FORWARD  ADMIN   maintenance/downgrade
       etcdserverpb.Auth
-        AuthEnable            HANDLER  no   COUNT    CLEAR    auth/enable
-        AuthDisable           HANDLER  no   COUNT    CLEAR    auth/disable
-        AuthStatus            HANDLER  no   COUNT    CLEAR    auth/status
-        Authenticate          ANYONE   no   COUNT    CLEAR    auth/authenticate
-        UserAdd               HANDLER  no   COUNT    CLEAR    auth/user/add
-        UserGet               HANDLER  no   REPEAT   CLEAR    auth/user/get
-        UserList              HANDLER  no   REPEAT   CLEAR    auth/user/list
-        UserDelete            HANDLER  no   COUNT    CLEAR    auth/user/delete
-        UserChangePassword    HANDLER  no   COUNT    CLEAR    auth/user/changepw
-        UserGrantRole         HANDLER  no   COUNT    CLEAR    auth/user/grant
-        UserRevokeRole        HANDLER  no   COUNT    CLEAR    auth/user/revoke
-        RoleAdd               HANDLER  no   COUNT    CLEAR    auth/role/add
-        RoleGet               HANDLER  no   REPEAT   CLEAR    auth/role/get
-        RoleList              HANDLER  no   REPEAT   CLEAR    auth/role/list
-        RoleDelete            HANDLER  no   COUNT    CLEAR    auth/role/delete
-        RoleGrantPermission   HANDLER  no   COUNT    CLEAR    auth/role/grant
-        RoleRevokePermission  HANDLER  no   COUNT    CLEAR    auth/role/revoke
+        AuthEnable            HANDLER  no   COUNT    CLEAR    ADMIN   auth/enable
+        AuthDisable           HANDLER  no   COUNT    CLEAR    ADMIN   auth/disable
+        AuthStatus            HANDLER  no   COUNT    CLEAR    DENIED  auth/status
+        Authenticate          ANYONE   no   COUNT    CLEAR    ADMIN   auth/authenticate
+        UserAdd               HANDLER  no   COUNT    CLEAR    ADMIN   auth/user/add
+        UserGet               HANDLER  no   REPEAT   CLEAR    DENIED  auth/user/get
+        UserList              HANDLER  no   REPEAT   CLEAR    DENIED  auth/user/list
+        UserDelete            HANDLER  no   COUNT    CLEAR    ADMIN   auth/user/delete
+        UserChangePassword    HANDLER  no   COUNT    CLEAR    ADMIN   auth/user/changepw
+        UserGrantRole         HANDLER  no   COUNT    CLEAR    ADMIN   auth/user/grant
+        UserRevokeRole        HANDLER  no   COUNT    CLEAR    ADMIN   auth/user/revoke
+        RoleAdd               HANDLER  no   COUNT    CLEAR    ADMIN   auth/role/add
+        RoleGet               HANDLER  no   REPEAT   CLEAR    DENIED  auth/role/get
+        RoleList              HANDLER  no   REPEAT   CLEAR    DENIED  auth/role/list
+        RoleDelete            HANDLER  no   COUNT    CLEAR    ADMIN   auth/role/delete
+        RoleGrantPermission   HANDLER  no   COUNT    CLEAR    ADMIN   auth/role/grant
+        RoleRevokePermission  HANDLER  no   COUNT    CLEAR    ADMIN   auth/role/revoke
       v3lockpb.Lock
-        Lock                  HANDLER  no   COUNT    CLEAR    lock/lock
-        Unlock                HANDLER  no   COUNT    CLEAR    lock/unlock
+        Lock                  HANDLER  no   COUNT    CLEAR    WRITE   lock/lock
+        Unlock                HANDLER  no   COUNT    CLEAR    WRITE   lock/unlock
       v3electionpb.Election
-        Campaign              HANDLER  no   COUNT    CLEAR    election/campaign
-        Proclaim              HANDLER  no   COUNT    CLEAR    election/proclaim
-        Leader                HANDLER  no   HANDLER  REWRITE  election/leader
-        Observe               HANDLER  no   HANDLER  REWRITE  election/observe
-        Resign                HANDLER  no   COUNT    CLEAR    election/resign
+        Campaign              HANDLER  no   COUNT    CLEAR    WRITE   election/campaign
+        Proclaim              HANDLER  no   COUNT    CLEAR    WRITE   election/proclaim
+        Leader                HANDLER  no   HANDLER  REWRITE  DENIED  election/leader
+        Observe               HANDLER  no   HANDLER  REWRITE  DENIED  election/observe
+        Resign                HANDLER  no   COUNT    CLEAR    WRITE   election/resign
       kvorum.Archive
-        Changes               ROOT     no   HANDLER  FORWARD
-        Hold                  ROOT     no   COUNT    FORWARD
-        Holds                 ROOT     no   REPEAT   FORWARD
-        Clock                 USER     no   COUNT    FORWARD
-        Epochs                ROOT     no   REPEAT   FORWARD
+        Changes               ROOT     no   HANDLER  FORWARD  ADMIN
+        Hold                  ROOT     no   COUNT    FORWARD  ADMIN
+        Holds                 ROOT     no   REPEAT   FORWARD  DENIED
+        Clock                 USER     no   COUNT    FORWARD  DENIED
+        Epochs                ROOT     no   REPEAT   FORWARD  DENIED
       kvorum.Standby
-        Get                   ROOT     no   REPEAT   FORWARD
-        Update                ROOT     no   COUNT    CLEAR
+        Get                   ROOT     no   REPEAT   FORWARD  DENIED
+        Update                ROOT     no   COUNT    CLEAR    WRITE
       kvorum.Tenancy
-        Accounts              ROOT     no   REPEAT   FORWARD
-        SetOwner              ROOT     no   COUNT    CLEAR
-        SetTenant             ROOT     no   COUNT    CLEAR
+        Accounts              ROOT     no   REPEAT   FORWARD  DENIED
+        SetOwner              ROOT     no   COUNT    CLEAR    ADMIN
+        SetTenant             ROOT     no   COUNT    CLEAR    ADMIN
       grpc.health.v1.Health
-        Check                 ANYONE   yes  COUNT    FORWARD
-        Watch                 ANYONE   yes  HANDLER  FORWARD
+        Check                 ANYONE   yes  COUNT    FORWARD  DENIED
+        Watch                 ANYONE   yes  HANDLER  FORWARD  DENIED
       """;
 
   private static final String PEER = "kvorum.peer.Peer/";
@@ -155,7 +164,8 @@ public final class Methods {
 
   /// A method without a row gets the most restrictive treatment.
   private static final Method UNLISTED =
-      new Method("", Callers.ROOT, false, Accounting.COUNT, Proxying.FORWARD, List.of());
+      new Method(
+          "", Callers.ROOT, false, Accounting.COUNT, Proxying.FORWARD, Audit.ADMIN, List.of());
 
   /// The writes that etcd's Go client or jetcd repeats after Unavailable, and whose second attempt
   /// would have another effect or answer.
@@ -220,7 +230,8 @@ public final class Methods {
                 words.get(2).equals("yes"),
                 Accounting.valueOf(words.get(3)),
                 Proxying.valueOf(words.get(4)),
-                words.subList(5, words.size()));
+                Audit.valueOf(words.get(5)),
+                words.subList(6, words.size()));
         methods.put(method.name(), method);
       }
     }

@@ -42,6 +42,20 @@ final class LogQueueTest {
     assertThat(read(2)).endsWith("reason");
   }
 
+  @Test
+  void floodOfAuditLines_displacesNoOther_andTheNextOneCountsTheLost() throws InterruptedException {
+    for (int i = 0; i < LogQueue.MAX_AUDIT_BYTES / LINE_BYTES + 7; i++) {
+      queue.addAudit(_ -> new byte[LINE_BYTES]);
+    }
+    queue.add("ordinary".getBytes(StandardCharsets.UTF_8), false);
+
+    // Far fewer writes than lines.
+    assertThat(read(100)).hasSize(LogQueue.MAX_AUDIT_BYTES + 8).endsWith("ordinary");
+    queue.addAudit(lost -> (" lost " + lost).getBytes(StandardCharsets.UTF_8));
+    queue.addAudit(lost -> (" lost " + lost).getBytes(StandardCharsets.UTF_8));
+    assertThat(read(2)).endsWith("ordinary lost 7 lost 0");
+  }
+
   private void addLines(int count) {
     for (int i = 0; i < count; i++) {
       queue.add(new byte[LINE_BYTES], false);

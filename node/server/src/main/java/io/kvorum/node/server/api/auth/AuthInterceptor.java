@@ -17,6 +17,7 @@ import io.kvorum.node.net.tls.CertificateRole;
 import io.kvorum.node.net.tls.CommonName;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.WatchGrpc;
+import io.kvorum.node.server.api.AuditedCall;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.pipeline.LatestView;
 import io.kvorum.node.server.pipeline.StateWaiters;
@@ -62,6 +63,7 @@ final class AuthInterceptor implements ServerInterceptor {
   private final AuthSettings settings;
   private final StateWaiters waits;
   private final BooleanSupplier drainsClients;
+  private final boolean isAudited;
 
   AuthInterceptor(
       LatestView views,
@@ -70,7 +72,8 @@ final class AuthInterceptor implements ServerInterceptor {
       TokenTable table,
       AuthSettings settings,
       StateWaiters waits,
-      BooleanSupplier drainsClients) {
+      BooleanSupplier drainsClients,
+      boolean isAudited) {
     this.views = views;
     this.memory = memory;
     this.tokens = tokens;
@@ -78,6 +81,7 @@ final class AuthInterceptor implements ServerInterceptor {
     this.settings = settings;
     this.waits = waits;
     this.drainsClients = drainsClients;
+    this.isAudited = isAudited;
   }
 
   @Override
@@ -246,6 +250,10 @@ final class AuthInterceptor implements ServerInterceptor {
       ServerCallHandler<Q, S> next,
       ClientIdentity.Credentials credentials,
       ClientIdentity caller) {
+    AuditedCall audited = isAudited ? AuditedCall.KEY.get() : null;
+    if (audited != null) {
+      audited.identify(caller instanceof ClientIdentity.Known known ? known.identity().user() : "");
+    }
     Share share = shareOf(caller);
     GrpcMetrics.calledBy(share);
     ApiError rejection = rejection(call.getMethodDescriptor().getFullMethodName(), caller);

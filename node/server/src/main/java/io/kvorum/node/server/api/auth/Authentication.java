@@ -36,7 +36,8 @@ public final class Authentication implements AutoCloseable {
       AuthSettings settings,
       long timeoutMillis,
       long appliedIndex,
-      BooleanSupplier drainsClients) {
+      BooleanSupplier drainsClients,
+      boolean isAudited) {
     this.views = views;
     this.passwords = new Passwords(settings.bcryptCost());
     long firstSequence = new SecureRandom().nextLong(1, Long.MAX_VALUE / 2);
@@ -50,7 +51,8 @@ public final class Authentication implements AutoCloseable {
     long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
     entries = new StateWaiters(timeoutNanos, System::nanoTime, table::processedIndex);
     interceptor =
-        new AuthInterceptor(views, memory, tokens, table, settings, entries, drainsClients);
+        new AuthInterceptor(
+            views, memory, tokens, table, settings, entries, drainsClients, isAudited);
   }
 
   public TokenTable table() {

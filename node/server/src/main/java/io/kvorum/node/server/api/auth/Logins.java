@@ -134,6 +134,10 @@ final class Logins {
 
     private void compare(Accounts accounts) {
       Optional<User> user = accounts.user(request.getName());
+      if (audit != null) {
+        // An unknown name may be a misplaced password.
+        audit.identify(user.map(User::name).orElse(""));
+      }
       String secret = ClientIdentity.Credentials.current().secret();
       boolean renews = table.belongsTo(secret, request.getName(), accounts);
       if (user.isEmpty()) {

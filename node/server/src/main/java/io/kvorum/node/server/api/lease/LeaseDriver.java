@@ -8,10 +8,11 @@ import io.kvorum.node.core.lease.Lessor;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
+import io.kvorum.node.server.api.AuditLog;
+import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.pipeline.LatestView;
 import io.kvorum.node.server.pipeline.PendingCall;
 import io.kvorum.node.server.pipeline.RaftStage;
-import io.kvorum.node.server.status.MemberCounters;
 import java.util.function.BiConsumer;
 
 /// Ticks the lessor on the Raft loop and proposes what is due.
@@ -23,7 +24,7 @@ public final class LeaseDriver {
   private final Lessor lessor;
   private final RequestIds ids;
   private final LatestView views;
-  private final MemberCounters counters;
+  private final Backend backend;
   private final BiConsumer<Command, Runnable> ifDiskHasRoom;
 
   public LeaseDriver(
@@ -31,13 +32,13 @@ public final class LeaseDriver {
       Lessor lessor,
       RequestIds ids,
       LatestView views,
-      MemberCounters counters,
+      Backend backend,
       BiConsumer<Command, Runnable> ifDiskHasRoom) {
     this.raftStage = raftStage;
     this.lessor = lessor;
     this.ids = ids;
     this.views = views;
-    this.counters = counters;
+    this.backend = backend;
     this.ifDiskHasRoom = ifDiskHasRoom;
   }
 
@@ -65,7 +66,7 @@ public final class LeaseDriver {
     for (Command command : due.commands()) {
       long id = ids.next();
       byte[] encoded = CommandCodec.encode(id, proposed(command));
-      var proposal = new Request.Proposal(id, encoded, due.term(), new Counted());
+      var proposal = new Request.Proposal(id, encoded, due.term(), recorded(command));
       ifDiskHasRoom.accept(command, () -> raftStage.submit(proposal));
     }
   }
@@ -78,13 +79,19 @@ public final class LeaseDriver {
         : command;
   }
 
-  /// Counts an expiry. A failed proposal becomes due again.
-  private final class Counted extends PendingCall {
-    @Override
-    protected void answered(Answer answer) {
-      if (answer instanceof Answer.Applied(Outcome.LeaseRevoked _)) {
-        counters.leasesExpired.increment();
+  /// Counts and records an expiry. A failed proposal becomes due again.
+  private PendingCall recorded(Command command) {
+    return new PendingCall() {
+      @Override
+      protected void answered(Answer answer) {
+        if (answer instanceof Answer.Applied(Outcome.LeaseRevoked _)) {
+          backend.counters().leasesExpired.increment();
+        }
+        AuditLog audit = backend.audit();
+        if (audit != null && command instanceof Command.LeaseRevoke revoke) {
+          audit.expired(revoke, answer);
+        }
       }
-    }
+    };
   }
 }

@@ -35,6 +35,7 @@ import io.kvorum.node.proto.etcd.SnapshotResponse;
 import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
 import io.kvorum.node.server.api.ApiErrors;
+import io.kvorum.node.server.api.AuditedCall;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.DowngradeJob;
 import io.kvorum.node.server.api.UnaryCall;
@@ -191,6 +192,9 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   @Override
   public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> client) {
+    if (request.getAction() == AlarmRequest.AlarmAction.GET) {
+      AuditedCall.onlyReads();
+    }
     // The mode never goes back, so an old view lets no fence through.
     try (ReadView view = backend.retainView()) {
       if (StandbyMessages.rejectsFence(view.standby(), command(request))) {

@@ -14,12 +14,14 @@ import io.kvorum.node.proto.etcd.WatchCreateRequest;
 import io.kvorum.node.proto.etcd.WatchCreateRequest.FilterType;
 import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.etcd.WatchRequest;
+import io.kvorum.node.server.api.AuditedCall;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.api.EncodedMarshaller;
 import io.kvorum.node.server.api.OpenStreams;
 import io.kvorum.node.server.pipeline.LatestView;
 import io.kvorum.node.transport.internals.CurrentExecutor;
 import io.kvorum.node.transport.rpc.ApiError;
+import org.jspecify.annotations.Nullable;
 
 /// The gRPC Watch service. It reads the next request only when the stream has room for a response,
 /// so responses cannot pile up for a client that never reads.
@@ -67,6 +69,7 @@ public final class WatchService implements BindableService {
     private final ClientIdentity.Credentials credentials;
     private final ServerCallStreamObserver<WatchMessage> call;
     private final WatchStream stream;
+    private final @Nullable AuditedCall audit = AuditedCall.KEY.get();
     private Runnable unregister = () -> {};
     private boolean ended;
     private boolean requestHeldBack;
@@ -136,6 +139,9 @@ public final class WatchService implements BindableService {
       ClientIdentity caller = credentials.caller();
       ApiError rejection = caller.rejection(views.accounts(), access -> access.read(range));
       if (rejection != null) {
+        if (audit != null) {
+          audit.record(rejection.status());
+        }
         hub.reject(stream, CancelReason.denied(rejection));
         return;
       }

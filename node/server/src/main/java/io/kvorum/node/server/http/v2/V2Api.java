@@ -2,6 +2,7 @@ package io.kvorum.node.server.http.v2;
 
 import io.kvorum.node.core.replica.MemberRecord;
 import io.kvorum.node.net.limits.RequestLimit;
+import io.kvorum.node.server.api.AuditLog;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClusterService;
 import io.kvorum.node.server.api.WriteAdmission;
@@ -118,7 +119,7 @@ public final class V2Api implements HttpHandler {
       return null;
     }
     return reply -> {
-      var talk = new V2MembersHandler(raft, members, call, idIn(path), reply, MAX_MEMBER_BYTES);
+      var talk = new V2MembersHandler(keys, members, call, idIn(path), reply, MAX_MEMBER_BYTES);
       talk.read();
       return talk;
     };
@@ -148,6 +149,7 @@ public final class V2Api implements HttpHandler {
       return HttpAnswer.methodNotAllowed(KEY_METHODS);
     }
     if ((isAt(path, MEMBERS) || path.equals(MACHINES)) && views.accounts().enabled()) {
+      AuditLog.denied(keys.backend().audit(), call);
       return V2MembersHandler.message(401, V2Error.NO_USERS);
     }
     if (isAt(path, MEMBERS)) {

@@ -8,6 +8,7 @@ import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.server.api.ApiErrors;
+import io.kvorum.node.server.api.AuditLog;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.WriteAdmission;
@@ -22,6 +23,7 @@ import io.kvorum.node.transport.limits.Upload;
 import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.port.LoopRounds;
 import io.kvorum.node.transport.rpc.ApiError;
+import io.kvorum.node.transport.rpc.Methods;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -90,6 +92,7 @@ final class V2KeysHandler extends BufferedBody {
   @Override
   protected void whole(byte[] body) {
     if (parts.backend().accounts().enabled()) {
+      AuditLog.denied(parts.backend().audit(), call);
       reject(V2Error.UNAUTHORIZED);
       return;
     }
@@ -122,7 +125,7 @@ final class V2KeysHandler extends BufferedBody {
   private void perform(KeysRequest request) {
     switch (request) {
       case KeysRequest.Change change ->
-          parts.admission().admit(change.command(), new Changing(change));
+          AuditLog.within(parts.backend().audit(), call, Methods.Audit.WRITE, () -> admit(change));
       case KeysRequest.Get get when get.quorum() ->
           parts.backend().submit(new Request.Read(new Quorum(get)));
       case KeysRequest.Get get -> get(get);
@@ -134,6 +137,10 @@ final class V2KeysHandler extends BufferedBody {
   }
 
   // ---- Changes
+
+  private void admit(KeysRequest.Change change) {
+    parts.admission().admit(change.command(), new Changing(change));
+  }
 
   private final class Changing extends UnaryCall<Void> {
     private final KeysRequest.Change change;
@@ -160,6 +167,9 @@ final class V2KeysHandler extends BufferedBody {
 
     @Override
     public void fail(ApiError error) {
+      if (audit != null) {
+        audit.closed(error.status());
+      }
       eventLoop().execute(() -> internal(error));
     }
   }

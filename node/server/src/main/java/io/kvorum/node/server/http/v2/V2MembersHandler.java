@@ -10,13 +10,14 @@ import io.kvorum.node.proto.etcd.MemberAddRequest;
 import io.kvorum.node.proto.etcd.MemberAddResponse;
 import io.kvorum.node.proto.etcd.MemberRemoveRequest;
 import io.kvorum.node.proto.etcd.MemberUpdateRequest;
+import io.kvorum.node.server.api.AuditLog;
 import io.kvorum.node.server.api.ClusterService;
-import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.transport.http.BufferedBody;
 import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.http.HttpCall;
 import io.kvorum.node.transport.http.HttpReply;
 import io.kvorum.node.transport.rpc.ApiError;
+import io.kvorum.node.transport.rpc.Methods;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.List;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// Handles a membership change under `/v2/members`.
 final class V2MembersHandler extends BufferedBody {
 
-  private final RaftStatus raft;
+  private final V2KeysHandler.Parts parts;
   private final ClusterService members;
   private final HttpCall call;
   private final String id;
@@ -35,14 +36,14 @@ final class V2MembersHandler extends BufferedBody {
 
   /// @param id the part of the path after `/v2/members/`
   V2MembersHandler(
-      RaftStatus raft,
+      V2KeysHandler.Parts parts,
       ClusterService members,
       HttpCall call,
       String id,
       HttpReply reply,
       int maxBodyBytes) {
     super(reply, call.maxBodyBytes(maxBodyBytes));
-    this.raft = raft;
+    this.parts = parts;
     this.members = members;
     this.call = call;
     this.id = id;
@@ -65,6 +66,10 @@ final class V2MembersHandler extends BufferedBody {
 
   @Override
   protected void whole(byte[] body) {
+    AuditLog.within(parts.backend().audit(), call, Methods.Audit.ADMIN, () -> change(body));
+  }
+
+  private void change(byte[] body) {
     switch (call.method()) {
       case "POST" -> urls(body, this::add);
       case "PUT" -> {
@@ -104,7 +109,7 @@ final class V2MembersHandler extends BufferedBody {
 
   private HttpAnswer unknown() {
     Long member = parsedId();
-    return member != null && raft.cluster().isRemoved(new MemberId(member))
+    return member != null && parts.raft().cluster().isRemoved(new MemberId(member))
         ? message(410, "Member permanently removed: " + id)
         : message(404, "No such member: " + id);
   }
@@ -171,7 +176,7 @@ final class V2MembersHandler extends BufferedBody {
   private void respond(HttpAnswer answer) {
     if (!closed) {
       closed = true;
-      reply.answer(answer.with(List.of(V2Api.clusterId(raft))));
+      reply.answer(answer.with(List.of(V2Api.clusterId(parts.raft()))));
     }
   }
 

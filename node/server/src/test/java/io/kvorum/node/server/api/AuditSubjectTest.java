@@ -1,0 +1,115 @@
+package io.kvorum.node.server.api;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import io.grpc.MethodDescriptor;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Operation;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.net.json.JsonTrees;
+import io.kvorum.node.proto.archive.ArchiveGrpc;
+import io.kvorum.node.proto.election.ElectionGrpc;
+import io.kvorum.node.proto.etcd.AuthGrpc;
+import io.kvorum.node.proto.etcd.ClusterGrpc;
+import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.proto.etcd.LeaseGrpc;
+import io.kvorum.node.proto.etcd.MaintenanceGrpc;
+import io.kvorum.node.proto.etcd.WatchGrpc;
+import io.kvorum.node.proto.lock.LockGrpc;
+import io.kvorum.node.proto.standby.StandbyGrpc;
+import io.kvorum.node.proto.tenancy.TenancyGrpc;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+final class AuditSubjectTest {
+  private static final Command.Put PUT = Command.Put.of(Bytes.utf8("p"), Bytes.utf8("secret"));
+  private static final Command.DeleteRange DELETE =
+      new Command.DeleteRange(Bytes.utf8("a"), Bytes.utf8("b"), false);
+
+  @Test
+  void nestedTransaction_showsTheBranchThatRan_orSaysThatItIsUnknown() {
+    var inner = new Command.Txn(List.of(), List.of(PUT), List.of(DELETE));
+    var txn = new Command.Txn(List.of(), List.of(inner), List.of());
+    var ran = new Outcome.TxnDone(0, false, List.of(new Outcome.Deleted(7, 3, List.of())));
+
+    assertThat(AuditSubject.of(txn, new Outcome.TxnDone(7, true, List.of(ran))))
+        .isEqualTo(
+            ",'revision':7,'keys':[{'op':'delete','key':'a','range_end':'b','deleted':3}]"
+                .replace('\'', '"'));
+    assertThat(AuditSubject.of(txn, new Outcome.AnswerOmitted(7, 6)))
+        .contains("\"revision\":7,\"branch\":\"unknown\"", "\"put\"", "\"delete\"");
+  }
+
+  @Test
+  void binaryKey_isEscaped() {
+    var put = Command.Put.of(Bytes.wrap(new byte[] {'"', '\\', '\n', '%', -1, 'a'}), Bytes.EMPTY);
+
+    assertThat(AuditSubject.of(put, null)).contains("\"key\":\"%22%5c%0a%25%ffa\"");
+  }
+
+  @Test
+  void manyLongKeys_areCutAndCounted() {
+    Bytes key = Bytes.wrap(new byte[100_000]);
+    List<Operation> deletes = Collections.nCopies(1_000, new Command.DeleteRange(key, key, false));
+
+    assertThat(AuditSubject.of(new Command.Txn(List.of(), deletes, List.of()), null))
+        .hasSizeLessThan(12 << 10)
+        .endsWith("%00%...\"}],\"omitted\":997");
+  }
+
+  @Test
+  void fullestRequests_showNoSecret_andStayShort() {
+    Stream.of(
+            KVGrpc.getServiceDescriptor(),
+            WatchGrpc.getServiceDescriptor(),
+            LeaseGrpc.getServiceDescriptor(),
+            ClusterGrpc.getServiceDescriptor(),
+            MaintenanceGrpc.getServiceDescriptor(),
+            AuthGrpc.getServiceDescriptor(),
+            LockGrpc.getServiceDescriptor(),
+            ElectionGrpc.getServiceDescriptor(),
+            ArchiveGrpc.getServiceDescriptor(),
+            StandbyGrpc.getServiceDescriptor(),
+            TenancyGrpc.getServiceDescriptor())
+        .flatMap(service -> service.getMethods().stream())
+        .forEach(method -> {
+          var marshaller = (MethodDescriptor.PrototypeMarshaller<?>) method.getRequestMarshaller();
+          Message request =
+              filled(((Message) requireNonNull(marshaller.getMessagePrototype())).toBuilder(), 4);
+          String fields = AuditSubject.of(request);
+          assertThatCode(() -> JsonTrees.parse("{" + fields.substring(1) + "}"))
+              .doesNotThrowAnyException();
+          assertThat(fields)
+              .as(method.getFullMethodName())
+              .doesNotContain("secret")
+              .hasSizeLessThan(12 << 10);
+        });
+  }
+
+  private static Message filled(Message.Builder message, int depth) {
+    for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
+      String text =
+          field.getName().matches("(?i).*(value|password).*") ? "secret" : "\n".repeat(2_000);
+      Object value =
+          switch (field.getJavaType()) {
+            case STRING -> text;
+            case BYTE_STRING -> ByteString.copyFromUtf8(text);
+            case MESSAGE ->
+                depth == 0 ? null : filled(message.newBuilderForField(field), depth - 1);
+            default -> null;
+          };
+      if (value != null) {
+        message.setField(field, field.isRepeated() ? Collections.nCopies(9, value) : value);
+      }
+    }
+    return message.build();
+  }
+}
