@@ -31,8 +31,7 @@ record AzureFailure(Kind kind, String advice) {
         words = ("Azure answered " + answer.getStatusCode() + " " + code(answer)).strip();
         meaning = of(answer);
       } else if (cause instanceof MsalException) {
-        meaning =
-            denied("check the ServiceAccount's client ID and its federated credential in Entra ID");
+        meaning = denied("check the route to Entra ID, the client ID and its federated credential");
       }
     }
     String message = "cannot %s: %s; %s".formatted(task, words, meaning.advice());
