@@ -93,6 +93,8 @@ final class FaultHistory {
     if (random.nextBoolean()) {
       history.add("all nodes return");
       kubernetes.deadNodes.clear();
+      // Evicted Pods end now and release deleted claims. No step of the operator causes that loss.
+      kubernetes.tick(world.now);
     }
     edit(world.desired.templates().http().equals("t1") ? "t1" : any(TEMPLATES.subList(0, 2)));
     stepUntil(Duration.ofHours(3), () -> last instanceof Step.Wait && isRightlyStalled());
