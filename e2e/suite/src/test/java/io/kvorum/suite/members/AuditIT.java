@@ -85,6 +85,16 @@ final class AuditIT {
       cluster.identify("root");
       cluster.succeed("put", "a", "secret");
       cluster.succeed("compact", "2");
+      curl(
+          member,
+          "/v3/auth/role/add",
+          "-d{\"name\":\"json\"}",
+          "--cacert",
+          certificates.file("ca.crt").toString(),
+          "--cert",
+          certificates.file("client.crt").toString(),
+          "--key",
+          certificates.file("client.key").toString());
       cluster.succeedAt(admin, "endpoint", "status");
       cluster.succeedAt(admin, "role", "add", "app");
       Program.Launch backup =

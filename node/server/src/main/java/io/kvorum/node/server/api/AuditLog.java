@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param output takes the JSON fields of each line, and never blocks
 public record AuditLog(AuditLevel level, Consumer<String> output) implements ServerInterceptor {
+  /// The name in the certificate of a JSON call, which has no TLS session.
+  public static final Context.Key<String> NAME_OVER_HTTP = Context.keyWithDefault("name", "");
 
   public static @Nullable AuditLog of(AuditLevel level) {
     return level == AuditLevel.NONE ? null : new AuditLog(level, Logs::audit);
@@ -72,7 +74,7 @@ public record AuditLog(AuditLevel level, Consumer<String> output) implements Ser
     SocketAddress client = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
     SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
     var audited = new AuditedCall(this, method, Methods.named(method).audit(), client);
-    audited.user = () -> session == null ? "" : certificateName(session);
+    audited.identify(session == null ? NAME_OVER_HTTP.get() : certificateName(session));
     var closing =
         new SimpleForwardingServerCall<>(call) {
           @Override

@@ -16,9 +16,11 @@ import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.WatchRequest;
+import io.kvorum.node.server.api.AuditLog;
 import io.kvorum.node.server.api.EncodedRange;
 import io.kvorum.node.server.api.EncodedResponse;
 import io.kvorum.node.transport.http.HttpAnswer;
+import io.kvorum.node.transport.http.HttpCall;
 import io.kvorum.node.transport.http.HttpReply;
 import io.kvorum.node.transport.http.HttpRequestHandler;
 import io.kvorum.node.transport.limits.ConnectionMemory;
@@ -30,7 +32,6 @@ import io.kvorum.node.transport.rpc.ResponseChunks;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
-import java.net.SocketAddress;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
@@ -91,11 +92,10 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
 
   /// The parts of a request other than its body.
   ///
-  /// @param remote the client's address
   /// @param bodyBytes the most that one message can have
   record Request(
       Metadata metadata,
-      SocketAddress remote,
+      HttpCall.Client client,
       String authority,
       GrpcTimeout timeout,
       int bodyBytes) {}
@@ -123,6 +123,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
         tracer
             .filterContext(Context.ROOT)
             .withValue(ConnectionMemory.OF_CALL, reply.memory())
+            .withValue(AuditLog.NAME_OVER_HTTP, request.client().commonName())
             .withValue(
                 ResponseChunks.OF_CALL,
                 prototype instanceof RangeRequest ? new RangeChunks() : null)
@@ -532,7 +533,8 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
 
   @Override
   public Attributes getAttributes() {
-    return Attributes.newBuilder().set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, request.remote()).build();
+    var remote = request.client().address();
+    return Attributes.newBuilder().set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, remote).build();
   }
 
   @Override

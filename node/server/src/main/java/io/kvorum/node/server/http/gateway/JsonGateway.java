@@ -67,7 +67,7 @@ public final class JsonGateway {
           method,
           new GatewayCall.Request(
               metadata,
-              call.client().address(),
+              call.client(),
               call.header("host"),
               timeout,
               call.maxBodyBytes(limits.maxBodyBytes())),
