@@ -159,8 +159,10 @@ public final class MembershipRules {
   private static ListedMember victim(Situation s, List<ListedMember> own) {
     return own.stream()
         .min(
-            Comparator.comparing(
-                    (ListedMember listed) -> !(isLeaving(s, listed) && mayLose(s, listed)))
+            Comparator.comparing((ListedMember listed) ->
+                    !(isLeaving(s, listed)
+                        && mayLose(s, listed)
+                        && !isNeededInScaleDown(s, listed)))
                 .thenComparing(ListedMember::healthy)
                 .thenComparing(listed -> listed.healthy() || !due(s, listed))
                 .thenComparing(listed -> !listed.degraded())
@@ -171,6 +173,16 @@ public final class MembershipRules {
                 .thenComparing(listed -> !s.operationIs(ChangeType.REMOVE_MEMBER, listed.name()))
                 .thenComparing(Comparator.comparingInt(Situation::serial).reversed()))
         .orElseThrow();
+  }
+
+  /// Whether the quorum would depend on a degraded voter without this one, while another has to go
+  /// anyway.
+  private static boolean isNeededInScaleDown(Situation s, ListedMember voter) {
+    List<ListedMember> fit =
+        s.voters().stream().filter(each -> each.healthy() && !each.degraded()).toList();
+    return s.ownVoters().size() > s.wanted()
+        && fit.contains(voter)
+        && fit.size() == Situation.quorum(s.voters().size() - 1);
   }
 
   private static boolean isLeaving(Situation s, ListedMember listed) {
