@@ -229,6 +229,7 @@ public final class CtlJob {
   private void reach(BackupDestination.Azure azure) {
     if (azure.endpoint() != null) {
       variables.add(new EnvVar("AZURE_STORAGE_SERVICE_ENDPOINT", azure.endpoint(), null));
+      choices.add("destination.azure.endpoint");
     }
     if (azure.credentialsSecretRef() == null) {
       // AKS gives a token only to Pods with this label.

@@ -282,6 +282,7 @@ final class BackupReconcilerTest {
       textBlock =
           """
           destination: {volume: {claimName: demo-1}}                                  | remove destination.volume
+          destination: {azure: {account: abc, container: abc, endpoint: "http://a"}}  | remove destination.azure.endpoint
           destination: {s3: {bucket: b}}, job: {podTemplate: {spec: {hostPID: true}}} | remove job.podTemplate.spec.hostPID
           destination: {s3: {bucket: b}}, job: {image: evil}                          | the image evil is not among
           """)
