@@ -60,8 +60,8 @@ final class ImagesIT {
 
   @Test
   void store_isSmall_andSharesSystemAndJavaWithTheOperator() throws IOException {
-    // Unchanged jars are 81 MB of it. That of RocksDB has 32 MB, for five kinds of processor.
-    assertThat(Files.size(archive("store"))).isLessThanOrEqualTo(150_000_000);
+    // Unchanged jars are 87 MB of it: 32 for RocksDB on five kinds of processor, and 6 for Azure.
+    assertThat(Files.size(archive("store"))).isLessThanOrEqualTo(156_000_000);
     assertThat(store.layers().subList(0, 2)).isEqualTo(operator.layers().subList(0, 2));
   }
 
