@@ -105,7 +105,6 @@ nav:
           - run/audit.md
           - Kubernetes permissions: run/permissions.md
           - Securing members: run/security.md
-          - Limits and protections: run/limits.md
           - run/security-policy.md
       - Operate:
           - run/monitoring.md
@@ -137,6 +136,7 @@ nav:
       - Ports, files and exit codes: run/member.md
       - run/flags.md
       - run/metrics.md
+      - run/limits.md
       - run/deletions.md
   - Develop:
       - develop/README.md
