@@ -45,6 +45,7 @@ plugins:
       separator: '[\s\-,:;=()\[\]{}"/]+|\.(?!\d)'
 
 markdown_extensions:
+  - admonition
   - md_in_html
   - pymdownx.highlight
   - pymdownx.superfences

@@ -11,12 +11,13 @@ from mkdocs.structure.files import File
 ROOT = Path(__file__).resolve().parents[2]
 LOG = logging.getLogger("mkdocs.hooks")
 
-# Both patterns match code first, so that they skip it.
+# The patterns match code first, so that they skip it.
 CODE_BLOCK = r"^ *```(?s:.*?)^ *```"
 LINK = re.compile(CODE_BLOCK + r"|`[^`\n]*`|\]\((?![a-z]+:)(?P<path>[^)#\s]+)", re.MULTILINE)
 LIST_ITEM = re.compile(
     CODE_BLOCK + r"|^(?P<first>(?:-|\d+\.) .*\n)(?P<rest>(?:\n*  .*\n)+)", re.MULTILINE
 )
+WARNING = re.compile(CODE_BLOCK + r"|^> \[!WARNING\]\n(?P<text>(?:>.*\n)+)", re.MULTILINE)
 
 
 def on_files(files, config):
@@ -30,7 +31,7 @@ def on_page_markdown(markdown, page, config, files):
     # GitHub would show this setting as a table if it were in a page's front matter.
     if page.file.src_uri.startswith(tuple(config.extra["ranked_lower"])):
         page.meta["search"] = {"boost": 0.2}
-    return indent_lists(rewrite_links(markdown, page.file, files, config.extra["repository"]))
+    return box_warnings(indent_lists(rewrite_links(markdown, page.file, files, config.extra["repository"])))
 
 
 def rewrite_links(markdown, source, files, repository):
@@ -63,3 +64,14 @@ def indent_lists(markdown):
         return item["first"] + textwrap.indent(indent_lists(textwrap.dedent(item["rest"])), "    ")
 
     return LIST_ITEM.sub(indent, markdown)
+
+
+def box_warnings(markdown):
+    """Turns GitHub's `> [!WARNING]` into an admonition."""
+
+    def box(warning):
+        if not warning["text"]:
+            return warning[0]
+        return "!!! warning\n\n" + re.sub(r"^> ?", "    ", warning["text"], flags=re.MULTILINE)
+
+    return WARNING.sub(box, markdown)
