@@ -102,10 +102,14 @@ nav:
       - Secure:
           - run/threat-model.md
           - run/tls.md
+          - Rotate a CA: run/ca-rotation.md
           - run/users.md
+          - run/existing-users.md
+          - Tenants: run/tenants.md
           - run/audit.md
           - Kubernetes permissions: run/permissions.md
-          - Securing members: run/security.md
+          - run/network-policies.md
+          - run/security.md
           - run/security-policy.md
       - Operate:
           - run/monitoring.md
@@ -126,6 +130,7 @@ nav:
           - run/proxy.md
   - Troubleshoot:
       - run/troubleshooting.md
+      - Why is it Stalled?: run/stalled.md
       - run/runbooks.md
       - run/conditions.md
       - Automatic repairs: run/failures.md

@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// What docs/run/users.md promises.
+/// What users.md, existing-users.md and tenants.md of docs/run promise.
 @ExtendWith(SharedKubernetes.class)
 @Tag("kubernetes")
 final class UsersIT {
