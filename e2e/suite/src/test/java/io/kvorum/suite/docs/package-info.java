@@ -1,4 +1,5 @@
-/// Checks the documentation against the code, and reads its table of differences from etcd.
+/// Checks the documentation against the code, and reads its commands and its table of differences
+/// from etcd.
 @NullMarked
 package io.kvorum.suite.docs;
 

@@ -80,6 +80,11 @@ class LocalKubernetes extends Kubernetes {
     return stateDirectory.resolve("kubeconfig");
   }
 
+  /// The file that points a shell at it.
+  Path environment() {
+    return stateDirectory.resolve("env");
+  }
+
   /// The API server's log of the requests of Pods.
   Path auditLog() {
     return stateDirectory.resolve("logs/audit.log");

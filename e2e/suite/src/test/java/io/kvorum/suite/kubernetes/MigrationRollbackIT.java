@@ -2,11 +2,9 @@ package io.kvorum.suite.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.suite.charts.KubernetesTools;
 import io.kvorum.suite.members.EtcdRollback;
 import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Program;
-import io.kvorum.testkit.ProjectRoot;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -41,7 +39,8 @@ final class MigrationRollbackIT {
   void goClient_keepsItsWritesItsWatchAndItsLock() throws Exception {
     kubernetes.needsUpstreamEtcd();
     String host = startEtcd();
-    try (Program client = client(host, "goclient steady --user=root:first --ttl=300").start()) {
+    try (var terminal = new Terminal(kubernetes, directory);
+        Program client = client(host, "goclient steady --user=root:first --ttl=300").start()) {
       EtcdRollback.awaitCluster(client, 1);
       cutOver("store");
       EtcdRollback.awaitCluster(client, 2);
@@ -49,17 +48,18 @@ final class MigrationRollbackIT {
       String commands =
           EtcdRollback.commands("Rolling back on Kubernetes")
               .replace("default", kubernetes.namespace());
-      Program.Result mistaken = run(commands.strip() + " --data-dir /data");
-      assertThat(mistaken.errors()).contains("leave out --data-dir");
+      Terminal.Result mistaken = terminal.run(commands.strip() + " --data-dir /data");
+      assertThat(mistaken.output()).contains("leave out --data-dir");
       Kubernetes.mustSucceed(client(host, "etcdctl --user=root:first put still open"));
 
-      Program.Result result = run(commands);
-      assertThat(result.exitCode()).as("%s%s", result.output(), result.errors()).isZero();
+      terminal.mustSucceed(commands);
       EtcdRollback.awaitCluster(client, 3);
       assertThat(kubernetes.dataDirectory("data-etcd-0").resolveSibling("etcd/member/snap/db"))
           .exists();
       assertThat(kubernetes.dataDirectory("store-1")).isNotEmptyDirectory();
-      assertThat(run(commands).output()).contains("etcd is back").doesNotContain("Fencing");
+      assertThat(terminal.run(commands).output())
+          .contains("etcd is back")
+          .doesNotContain("Fencing");
 
       cutOver("again");
       EtcdRollback.awaitCluster(client, 4);
@@ -126,21 +126,5 @@ final class MigrationRollbackIT {
         .with("--endpoints=https://" + host + ":2379", "--cacert=ca.crt")
         .withLongTimeouts()
         .in(directory);
-  }
-
-  private Program.Result run(String commands) {
-    return Program.command("bash", "-ec", commands)
-        .environment(
-            "PATH",
-            "%s:%s:%s"
-                .formatted(
-                    KubernetesTools.directory(),
-                    ProjectRoot.find().resolve("packaging/kubectl"),
-                    Program.path()))
-        .environment("KVORUM_BUILD", "skip")
-        .environment("KUBECONFIG", kubernetes.kubeconfig().toString())
-        .environment("KUBECACHEDIR", directory.resolve("cache").toString())
-        .in(ProjectRoot.find())
-        .run(EtcdRollback.BOUND);
   }
 }

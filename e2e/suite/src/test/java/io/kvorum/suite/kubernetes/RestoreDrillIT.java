@@ -2,14 +2,12 @@ package io.kvorum.suite.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.suite.docs.Page;
 import io.kvorum.suite.members.StoreContents;
-import io.kvorum.testkit.ProjectRoot;
 import io.kvorum.testkit.s3.S3Server;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -24,16 +22,13 @@ final class RestoreDrillIT {
   private final LocalKubernetes kubernetes;
   private final BackupFixture trial;
   private final List<String> blocks;
+  @TempDir private Path directory;
 
-  RestoreDrillIT(LocalKubernetes kubernetes) throws IOException {
+  RestoreDrillIT(LocalKubernetes kubernetes) {
     this.kubernetes = kubernetes;
     this.trial = new BackupFixture(kubernetes);
     this.blocks =
-        Pattern.compile("(?s)```\\w+\n(.*?)```")
-            .matcher(Files.readString(ProjectRoot.find().resolve("docs/run/drills.md")))
-            .results()
-            .map(block -> block.group(1))
-            .toList();
+        Page.read("docs/run/drills.md").blocks().stream().map(Page.Block::script).toList();
   }
 
   @AfterEach
@@ -42,8 +37,7 @@ final class RestoreDrillIT {
   }
 
   @Test
-  void drills_leaveProductionsBackups_andAPersonConfirmsAMove(@TempDir Path directory)
-      throws IOException {
+  void drills_leaveProductionsBackups_andAPersonConfirmsAMove() throws IOException {
     assertThat(blocks).hasSize(4);
     try (S3Server s3 = new S3Server(directory)) {
       Path bucket = s3.createBucket("backups");
@@ -114,15 +108,10 @@ final class RestoreDrillIT {
     }
   }
 
-  private static String run(LocalKubernetes kubernetes, String block) {
-    var output = new StringBuilder();
-    for (String line : block.replace("'", "").lines().toList()) {
-      String[] words = line.replaceFirst("^kubectl (kvorum )?", "").split(" ", -1);
-      output.append(
-          line.startsWith("kubectl kvorum")
-              ? Kubernetes.mustSucceed(kubernetes.plugin(words))
-              : kubernetes.kubectl(words));
+  /// Returns the output of the block's commands, which must all succeed.
+  private String run(LocalKubernetes in, String block) throws IOException {
+    try (var terminal = new Terminal(in, directory)) {
+      return terminal.mustSucceed("(set -e\n" + block + ")");
     }
-    return output.toString();
   }
 }

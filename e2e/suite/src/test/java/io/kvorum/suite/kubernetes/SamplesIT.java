@@ -5,14 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.suite.charts.Chart;
+import io.kvorum.suite.docs.Page;
 import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,8 +21,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(SharedKubernetes.class)
 @Tag("kubernetes")
 final class SamplesIT {
-
-  private static final Pattern YAML_BLOCK = Pattern.compile("(?s)```yaml\n(.*?)```");
 
   @Test
   void everySample_isAccepted(Kubernetes kubernetes) throws IOException {
@@ -63,11 +60,13 @@ final class SamplesIT {
   }
 
   /// Returns JSON. Skips other YAML, such as a chart's values.
-  private static List<String> manifestsIn(Path page) throws IOException {
+  private static List<String> manifestsIn(Path page) {
     var manifests = new ArrayList<String>();
-    Matcher block = YAML_BLOCK.matcher(Files.readString(page));
-    while (block.find()) {
-      for (JsonNode example : Chart.objects(block.group(1))) {
+    for (Page.Block block : Page.read(page.toString()).blocks()) {
+      if (!block.language().equals("yaml")) {
+        continue;
+      }
+      for (JsonNode example : Chart.objects(block.text())) {
         if (example.has("kind") || example.has("spec") || example.has("destination")) {
           manifests.add(complete((ObjectNode) example).toString());
         }

@@ -2,10 +2,8 @@ package io.kvorum.suite.members;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.suite.docs.Page;
 import io.kvorum.testkit.Program;
-import io.kvorum.testkit.ProjectRoot;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.time.Duration;
 
 /// What the tests of the way back to etcd share.
@@ -14,10 +12,9 @@ public final class EtcdRollback {
 
   private EtcdRollback() {}
 
-  /// The commands under a heading of docs/run/migration.md.
-  public static String commands(String heading) throws IOException {
-    String text = Files.readString(ProjectRoot.find().resolve("docs/run/migration.md"));
-    return text.substring(text.indexOf("## " + heading)).split("```(sh)?", -1)[1];
+  /// The commands under a heading of the guide.
+  public static String commands(String heading) {
+    return Page.read("docs/run/migration.md").blockUnder(heading).script();
   }
 
   /// Waits until `goclient steady` writes to this cluster, counted from 1.
