@@ -123,7 +123,12 @@ nav:
           - run/destinations.md
           - run/azure.md
           - run/restore.md
+          - run/undo.md
+          - run/restore-cluster.md
+          - run/quorum-loss.md
           - run/drills.md
+          - run/forks.md
+          - run/backups-ctl.md
       - Without Kubernetes:
           - run/without-kubernetes.md
           - run/discovery.md
@@ -133,6 +138,8 @@ nav:
       - Why is it Stalled?: run/stalled.md
       - run/runbooks.md
       - run/conditions.md
+      - run/backup-conditions.md
+      - run/suspend.md
       - Automatic repairs: run/failures.md
   - Reference:
       - Custom resources: run/resources.md

@@ -1,5 +1,5 @@
 # Backups of the cluster demo: a full one each afternoon, a delta every 5 minutes, and a nightly verification.
-# Create the bucket and the Secret first: see docs/run/destinations.md.
+# Create the bucket and the Secret first: see docs/run/backups.md.
 apiVersion: kvorum.io/v1beta1
 kind: StoreBackupSchedule
 metadata:

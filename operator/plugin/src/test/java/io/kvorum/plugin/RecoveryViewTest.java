@@ -55,7 +55,7 @@ final class RecoveryViewTest {
   void page_showsWhatThePluginPrints() throws IOException {
     String printed =
         text(ID, volume("demo-1", ID, 7, 48_112), Survivor.gone("demo-2"), Survivor.gone("demo-3"));
-    Path page = ProjectRoot.find().resolve("docs/run/restore.md");
+    Path page = ProjectRoot.find().resolve("docs/run/quorum-loss.md");
     String command = "$ kubectl kvorum recover demo\n";
     assertThat(page).content().contains(command);
     Golden.file(

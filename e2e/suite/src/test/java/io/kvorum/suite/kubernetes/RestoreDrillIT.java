@@ -8,13 +8,14 @@ import io.kvorum.testkit.s3.S3Server;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Follows docs/run/drills.md, with the page's own manifest and commands.
+/// Follows docs/run/drills.md and forks.md, with the pages' own manifest and commands.
 @ExtendWith(SharedKubernetes.class)
 @Tag("kubernetes")
 @Tag("nightly")
@@ -28,7 +29,10 @@ final class RestoreDrillIT {
     this.kubernetes = kubernetes;
     this.trial = new BackupFixture(kubernetes);
     this.blocks =
-        Page.read("docs/run/drills.md").blocks().stream().map(Page.Block::script).toList();
+        Stream.of("docs/run/drills.md", "docs/run/forks.md")
+            .flatMap(page -> Page.read(page).blocks().stream())
+            .map(Page.Block::script)
+            .toList();
   }
 
   @AfterEach

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What docs/run/restore.md says of a restore in place, and of one manifest for Git.
+/// What docs/run says of a restore in place, and of one manifest for Git.
 @ExtendWith(SharedKubernetes.class)
 @Tag("kubernetes")
 final class RestoreInPlaceIT {

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Several clusters on one destination: the cases of docs/run/drills.md, with real backups.
+/// Several clusters on one destination: the cases of docs/run/forks.md, with real backups.
 final class AncestryTest {
   private static final RetentionPolicy LAST_THREE =
       new RetentionPolicy(3, Duration.ZERO, 0, 0, 0, 0);
