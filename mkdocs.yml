@@ -95,10 +95,19 @@ nav:
       - run/README.md
       - Set up:
           - run/install.md
+          - run/production.md
           - run/images.md
           - run/sizing.md
-          - run/pods.md
+          - Pods, Jobs and the Service: run/pods.md
+          - GitOps: run/gitops.md
+          - run/uninstall.md
+      - Migrate:
           - run/migration.md
+          - run/cut-over.md
+          - run/migration-rollback.md
+          - From a snapshot: run/migration-offline.md
+          - Without Kubernetes: run/migration-without-kubernetes.md
+          - Promote a standby: run/standby.md
       - Secure:
           - run/threat-model.md
           - run/tls.md

@@ -1,6 +1,6 @@
 # Three members in three zones, with TLS for clients. It survives the loss of any one zone.
 # Applications mount the Secret production-client-app and connect to https://production-client:2379.
-# docs/run/sizing.md explains the numbers.
+# docs/run/production.md lists what else production needs, and docs/run/sizing.md explains the numbers.
 apiVersion: kvorum.io/v1beta1
 kind: StoreCluster
 metadata:

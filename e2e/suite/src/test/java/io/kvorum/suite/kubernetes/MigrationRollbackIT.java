@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Cuts over from etcd with TLS and a password, follows "Rolling back" in docs/run/migration.md,
+/// Cuts over from etcd with TLS and a password, follows docs/run/migration-rollback.md,
 /// and migrates again.
 @Disruptive
 @Tag("kubernetes")

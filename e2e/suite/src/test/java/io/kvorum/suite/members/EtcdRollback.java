@@ -14,7 +14,7 @@ public final class EtcdRollback {
 
   /// The commands under a heading of the guide.
   public static String commands(String heading) {
-    return Page.read("docs/run/migration.md").blockUnder(heading).script();
+    return Page.read("docs/run/migration-rollback.md").blockUnder(heading).script();
   }
 
   /// Waits until `goclient steady` writes to this cluster, counted from 1.

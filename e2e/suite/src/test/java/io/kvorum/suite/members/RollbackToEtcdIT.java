@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Follows "Rolling back" in docs/run/migration.md, with TLS and a password.
+/// Follows docs/run/migration-rollback.md, with TLS and a password.
 @Tag("tools")
 final class RollbackToEtcdIT {
   @TempDir private Path directory;
