@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Cuts over from etcd with TLS and a password, follows docs/run/migration-rollback.md,
-/// and migrates again.
+/// Cuts over from etcd with TLS and a password, follows docs/run/migration-rollback.md, and
+/// migrates again.
 @Disruptive
 @Tag("kubernetes")
 @Tag("nightly")

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// `ctl migrate` with real etcd, as docs/run/migration-without-kubernetes.md says.
-/// The protocol's faults are simulated in `StandbySimulationTest`.
+/// `ctl migrate` with real etcd, as docs/run/migration-without-kubernetes.md says. The protocol's
+/// faults are simulated in `StandbySimulationTest`.
 @Tag("store")
 final class MigrateIT {
   private static final Duration BOUND = Duration.ofMinutes(4);
