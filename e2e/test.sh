@@ -11,6 +11,7 @@ test_usage() {
 Usage: ./kvorum test [--integration [TAG] | --soak [TAG]] [--kubernetes [FLAGS]] [CLASS ...] [-- MAVEN ARGUMENTS]
 
 Builds, and runs the unit tests, a few seeds of each simulation, and two smoke tests with real programs.
+With KVORUM_SEEDS=all in the environment it runs all seeds, as the gate does.
 With class names it runs only those, for example `./kvorum test LogCrashTest` or `./kvorum test 'JetcdIT#every*'`.
 
   --integration [TAG]  run the rest of the gate, or one tag of it
@@ -18,7 +19,7 @@ With class names it runs only those, for example `./kvorum test LogCrashTest` or
   --prepare            only download and build the programs that these two need
 
 Tags:
-  unit        the tests that start no program, with ten times the seeds and with the slow cases
+  unit        the slow unit tests; with --soak, all unit tests
   store       members, proxies and stock clients, compared with etcd
   tools       ctl, the console and the benchmarks
   kubernetes  the operator on a local Kubernetes
@@ -73,9 +74,12 @@ choose_classes() {
 
 # Selects the tests of the flag $1, which is --integration or --soak, with the tag $2 or with any.
 choose_tier() {
+  # The gate has run the other unit tests already. A nightly one may have no other tag.
+  local unit_tests=slow
+  [ "$1" != --soak ] || unit_tests='!(source | smoke | store | tools | kubernetes | packaging | fuzz)'
   [[ " $tags nightly  " == *" $2 "* ]] || fail "unknown tag $2; the tags are: $tags nightly"
   [ "$2" = unit ] || [ "$2" = fuzz ] || needs_tools=yes
-  groups=${2:-${tags// / | }} groups=${groups/unit/none() | slow} progress=class
+  groups=${2:-${tags// / | }} groups=${groups/unit/$unit_tests} progress=class
   if [ "$1" = --soak ]; then
     arguments+=(-Deffort=soak)
   elif [ "$2" != nightly ]; then
@@ -158,7 +162,8 @@ run_checks() {
   case $* in
     '')
       printf 'kvorum: checking the source\n'
-      run_maven build test -Dgroups=source '-Dtest=io/kvorum/checks/*Test'
+      # It makes the jars too. The next build would compile again what was compiled against directories of classes.
+      run_maven build package -Djdeb.skip -Dgroups=source '-Dtest=io/kvorum/checks/*Test'
       ;;
     --format) maven -q -T 1C spotless:apply 9>&- ;;
     *) fail "unknown argument $*; see ./kvorum check --help" ;;
@@ -193,7 +198,8 @@ run_tests() {
   lock_builds
   [ ${#names[@]} = 0 ] || choose_classes
   # The smoke tests need no Debian package, and no other module has to search its classes for their tag.
-  [ $progress != module ] || arguments+=(-Dseeds=few -Djdeb.skip '-Dit.test=*SmokeIT')
+  [ $progress != module ] || arguments+=(-Djdeb.skip '-Dit.test=*SmokeIT')
+  [[ $progress != module || ${KVORUM_SEEDS:-} == all ]] || arguments+=(-Dseeds=few)
   [ -z "$needs_tools" ] || get_all_tools
   printf 'kvorum: building and testing (the first run downloads dependencies)\n'
   run_maven $progress $goal -Dquick "-Dgroups=$groups" "${arguments[@]}" "${own[@]}"

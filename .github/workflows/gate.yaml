@@ -34,10 +34,15 @@ jobs:
     container:
       image: debian:12
       options: --privileged --init
+    env:
+      # Java takes the home directory from /etc/passwd. The actions must cache that one.
+      HOME: /root
+      KVORUM_SEEDS: all
     timeout-minutes: ${{ matrix.minutes }}
     steps:
       - run: apt-get update -q && apt-get install -qy --no-install-recommends ca-certificates git python3-venv
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - run: .ci/prepare-container
       - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
         with: {distribution: temurin, java-version: "25", cache: maven}
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0

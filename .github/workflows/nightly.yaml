@@ -4,42 +4,51 @@ on:
   schedule:
     - cron: "17 1 * * *"
   workflow_dispatch:
+  workflow_call:
 permissions:
   contents: read
 jobs:
   soak:
-    name: ${{ matrix.tag }}
+    name: ${{ matrix.name }}
     strategy:
       fail-fast: false
       matrix:
+        # GitHub ends a job after 360 minutes, so YearIT has its own.
         include:
-          - {tag: unit, minutes: 180}
-          - {tag: store, minutes: 360}
-          - {tag: tools, minutes: 90}
-          - {tag: kubernetes, minutes: 360}
-          - {tag: packaging, minutes: 60}
-          - {tag: fuzz, minutes: 150}
+          - {name: unit, arguments: --soak unit, minutes: 180}
+          - {name: store, arguments: --soak store, minutes: 360}
+          - {name: tools, arguments: --soak tools, minutes: 90}
+          - {name: kubernetes, arguments: "--soak kubernetes -- '-Dit.test=*IT,!YearIT'", minutes: 360}
+          - {name: year, arguments: --soak YearIT, minutes: 210}
+          - {name: packaging, arguments: --soak packaging, minutes: 60}
+          - {name: fuzz, arguments: --soak fuzz, minutes: 150}
+          # The gate runs this with all seeds. A contributor runs it with few.
+          - {name: few seeds, arguments: "", minutes: 30}
     runs-on: ubuntu-24.04
     container:
       image: debian:12
       options: --privileged --init
+    env:
+      # Java takes the home directory from /etc/passwd. The actions must cache that one.
+      HOME: /root
     timeout-minutes: ${{ matrix.minutes }}
     steps:
       - run: apt-get update -q && apt-get install -qy --no-install-recommends ca-certificates git python3-venv
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - run: .ci/prepare-container
       - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
         with: {distribution: temurin, java-version: "25", cache: maven}
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with: {go-version-file: e2e/go/etcd/go.mod, cache-dependency-path: "e2e/go/*/go.sum"}
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with: {node-version: "22"}
-      - if: matrix.tag == 'fuzz'
+      - if: matrix.name == 'fuzz'
         uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with: {path: target/fuzz/corpus, key: "corpus-${{ github.run_id }}", restore-keys: corpus-}
-      - run: ./kvorum test --soak ${{ matrix.tag }}
-      - if: always() && matrix.tag == 'fuzz'
+      - run: ./kvorum test ${{ matrix.arguments }}
+      - if: always() && matrix.name == 'fuzz'
         uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with: {path: target/fuzz/corpus, key: "corpus-${{ github.run_id }}"}
       - if: failure()
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
-        with: {name: "reports of ${{ matrix.tag }}", path: "**/target/*-reports"}
+        with: {name: "reports of ${{ matrix.name }}", path: "**/target/*-reports"}
