@@ -11,11 +11,37 @@ defaults:
   run:
     shell: bash
 jobs:
+  # The tests take hours, so a wrong tag or name fails first.
+  names:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - name: Check the tag and the versions
+        run: |
+          version=$(./kvorum version) version=${version#kvorum }
+          [ "$GITHUB_REF_NAME" = "v$version" ] || { echo "The tag is $GITHUB_REF_NAME, but pom.xml has the version $version."; exit 1; }
+          ./kvorum release --check
+      - name: Check that the manifests name the images that this workflow pushes
+        run: |
+          image=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/operator
+          grep -qF "image: $image:" manifests/operator.yaml || { echo "The manifests do not name $image. See docs/develop/releasing.md."; exit 1; }
+
   gate:
+    needs: names
     uses: ./.github/workflows/gate.yaml
+
+  nightly:
+    needs: names
+    uses: ./.github/workflows/nightly.yaml
+
+  kind:
+    needs: names
+    uses: ./.github/workflows/kind.yaml
 
   # Only a JVM of the same platform can make an image's AOT caches.
   arm64:
+    needs: names
     runs-on: ubuntu-24.04-arm
     timeout-minutes: 30
     steps:
@@ -27,7 +53,7 @@ jobs:
         with: {name: arm64-images, path: target/images/*-arm64.tar, if-no-files-found: error}
 
   build:
-    needs: [gate, arm64]
+    needs: [gate, nightly, kind, arm64]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
@@ -43,11 +69,6 @@ jobs:
         with: {go-version-file: e2e/go/etcd/go.mod, cache: false}
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with: {name: arm64-images, path: target/images}
-
-      - name: Check the tag
-        run: |
-          version=$(./kvorum version) version=${version#kvorum }
-          [ "$GITHUB_REF_NAME" = "v$version" ] || { echo "The tag is $GITHUB_REF_NAME, but pom.xml has the version $version."; exit 1; }
 
       - run: ./kvorum release --arm64-images target/images
 
@@ -139,7 +160,7 @@ jobs:
         run: |
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
           helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
-          ./kvorum release --no-build --push ghcr.io/kvorum | tee target/pushed
+          ./kvorum release --no-build --push "ghcr.io/${GITHUB_REPOSITORY_OWNER,,}" | tee target/pushed
           echo "pushed=$(paste -sd ' ' target/pushed)" >>"$GITHUB_OUTPUT"
 
   # The only job with the workflow's identity. It installs cosign and nothing else.

@@ -2,7 +2,7 @@
 # shellcheck shell=bash disable=SC2154
 
 CYCLONEDX=org.cyclonedx:cyclonedx-maven-plugin:2.9.3
-PROJECT_URL=https://github.com/kvorum/kvorum
+PROJECT_URL=https://github.com/${GITHUB_REPOSITORY:-kvorum/kvorum}
 
 release_usage() {
   cat <<'TEXT'
@@ -95,7 +95,7 @@ check_versions() {
     cd "$root" || exit
     {
       grep -HE '^(version|appVersion| +image):' manifests/charts/*/Chart.yaml
-      grep -HE 'image: "?ghcr.io/kvorum/|app.kubernetes.io/version:' manifests/*.yaml
+      grep -HE 'image: "?ghcr.io/[^/]+/(store|operator):|app.kubernetes.io/version:' manifests/*.yaml
       grep -HE '^ +default: [0-9]+\.[0-9]+\.' manifests/charts/kvorum/files/crds/storeclusters.kvorum.io.yaml
       grep -Hm1 '^## ' CHANGELOG.md || echo 'CHANGELOG.md: no section'
     } | grep -vE "[ :\"]${version//./\\.}\"?\$" || :
