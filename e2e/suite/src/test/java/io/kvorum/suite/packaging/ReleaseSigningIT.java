@@ -47,6 +47,15 @@ final class ReleaseSigningIT {
   }
 
   @Test
+  void nothingIsSigned_beforeEveryTierOfTestsHasPassed() {
+    assertThat(jobs.at("/sign/needs").asText()).isEqualTo("build");
+    for (String tier : List.of("gate", "nightly", "kind")) {
+      assertThat(jobs.at("/build/needs")).map(JsonNode::asText).contains(tier);
+      assertThat(jobs.path(tier).path("uses").asText()).endsWith("/" + tier + ".yaml");
+    }
+  }
+
+  @Test
   void signature_fitsThePublicKey_andTheKeyIsNotPublished() {
     Program.Result result = signAfter("");
 
