@@ -32,8 +32,6 @@ import java.util.Optional;
 /// @param kvorum Kvorum's response
 record Difference(SequenceStep step, String etcd, String kvorum) {
 
-  private static final long TTL_SLACK = 60;
-
   static Optional<Difference> ofAnswers(
       SequenceStep step, Server.Answer etcd, Server.Answer kvorum) {
     return compare(step, text(step, etcd), text(step, kvorum));
@@ -56,8 +54,7 @@ record Difference(SequenceStep step, String etcd, String kvorum) {
         || (etcd.contains("canceled: true") && ours.startsWith(theirs));
   }
 
-  /// The answer without what may differ: ids, the term, orders that nobody promised, seconds that
-  /// passed.
+  /// The answer without what may differ: ids, the term, and orders that nobody promised.
   private static String text(SequenceStep step, Server.Answer answer) {
     Message response = answer.response();
     if (response == null) {
@@ -75,7 +72,7 @@ record Difference(SequenceStep step, String etcd, String kvorum) {
                           .sorted(Comparator.comparingLong(lease -> lease.getID()))
                           .toList())
                   .build();
-          case LeaseTimeToLiveResponse lease -> settled(lease);
+          case LeaseTimeToLiveResponse lease -> withSortedKeys(lease);
           case MemberListResponse list ->
               list.toBuilder()
                   .clearMembers()
@@ -143,12 +140,8 @@ record Difference(SequenceStep step, String etcd, String kvorum) {
         .toList();
   }
 
-  private static LeaseTimeToLiveResponse settled(LeaseTimeToLiveResponse lease) {
-    LeaseTimeToLiveResponse.Builder settled = lease.toBuilder();
-    if (lease.getTTL() > 0 && lease.getGrantedTTL() - lease.getTTL() <= TTL_SLACK) {
-      settled.setTTL(lease.getGrantedTTL());
-    }
-    return settled
+  private static LeaseTimeToLiveResponse withSortedKeys(LeaseTimeToLiveResponse lease) {
+    return lease.toBuilder()
         .clearKeys()
         .addAllKeys(
             lease.getKeysList().stream()

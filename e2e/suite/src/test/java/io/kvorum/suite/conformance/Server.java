@@ -30,6 +30,7 @@ import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.LeaseLeasesRequest;
 import io.kvorum.node.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.node.proto.etcd.LeaseStatus;
+import io.kvorum.node.proto.etcd.LeaseTimeToLiveResponse;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.Member;
 import io.kvorum.node.proto.etcd.MemberAddResponse;
@@ -126,9 +127,10 @@ final class Server implements AutoCloseable {
   private Observed run(List<SequenceStep> steps, List<Answer> answers, List<WatchLog> watches) {
     long base = empty();
     added.clear();
+    long beganNanos = System.nanoTime();
     for (SequenceStep step : steps) {
       switch (step) {
-        case SequenceStep.Call call -> answers.add(call(call, base));
+        case SequenceStep.Call call -> answers.add(call(call, base, beganNanos));
         case SequenceStep.Watch watch -> {
           watches.add(new WatchLog(asOrNobody(watch.user()), watch.request(), base));
           answers.add(watches.getLast().created());
@@ -145,7 +147,7 @@ final class Server implements AutoCloseable {
     return new Observed(answers, watches.stream().map(WatchLog::lines).toList());
   }
 
-  private Answer call(SequenceStep.Call call, long base) {
+  private Answer call(SequenceStep.Call call, long base, long beganNanos) {
     try {
       Message request = withMember(Revisions.moved(call.request(), base));
       MethodDescriptor<Message, Message> method = SequenceStep.descriptor(call.method());
@@ -156,10 +158,23 @@ final class Server implements AutoCloseable {
       if (response instanceof MemberAddResponse member) {
         added.add(member.getMember().getID());
       }
+      if (response instanceof LeaseTimeToLiveResponse lease) {
+        response = withoutElapsedTime(lease, Duration.ofNanos(System.nanoTime() - beganNanos));
+      }
       return new Answer(Revisions.moved(response, -base), "");
     } catch (StatusRuntimeException e) {
       return new Answer(null, text(e.getStatus()));
     }
+  }
+
+  /// Shows the granted TTL as the remaining one, if the sequence's age explains the difference.
+  /// Servers round the remaining time down to seconds.
+  private static LeaseTimeToLiveResponse withoutElapsedTime(
+      LeaseTimeToLiveResponse lease, Duration age) {
+    long spentSeconds = lease.getGrantedTTL() - lease.getTTL();
+    return lease.getTTL() > 0 && spentSeconds >= 0 && spentSeconds <= age.toSeconds() + 1
+        ? lease.toBuilder().setTTL(lease.getGrantedTTL()).build()
+        : lease;
   }
 
   private Message withMember(Message request) {

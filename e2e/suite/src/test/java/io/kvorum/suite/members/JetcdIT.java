@@ -316,11 +316,13 @@ final class JetcdIT {
   private static void leases(Client client) throws Exception {
     Lease lease = client.getLeaseClient();
     KV kv = client.getKVClient();
+    long beganNanos = System.nanoTime();
     long id = done(lease.grant(100)).getID();
     done(kv.put(bytes("leased"), bytes("v"), PutOption.builder().withLeaseId(id).build()));
     var left = done(lease.timeToLive(id, LeaseOption.builder().withAttachedKeys().build()));
     assertThat(left.getGrantedTTL()).isEqualTo(100);
-    assertThat(left.getTTL()).isBetween(60L, 100L);
+    long elapsedSeconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - beganNanos);
+    assertThat(left.getTTL()).isBetween(99 - elapsedSeconds, 100L);
     assertThat(left.getKeys().stream().map(JetcdIT::text)).containsExactly("leased");
     assertThat(done(lease.keepAliveOnce(id)).getTTL()).isEqualTo(100);
     BlockingQueue<String> renewed = new LinkedBlockingQueue<>();
