@@ -21,6 +21,16 @@ public record ControlGroup(String name) implements AutoCloseable {
     this(UUID.randomUUID().toString());
   }
 
+  /// Skips the test if this machine cannot enforce limits. With `CI=true` the test fails instead.
+  public static void needsLimits() {
+    try (var probe = new ControlGroup()) {
+      var _ = probe.limitCpu(1_000);
+      var _ = probe.limitMemory(1 << 30);
+    } catch (UncheckedIOException e) {
+      Program.skipTest(String.valueOf(e.getMessage()));
+    }
+  }
+
   /// Returns the words that run the command after them within the limit.
   public List<String> limitCpu(long millicores) {
     return limit(
@@ -32,16 +42,9 @@ public record ControlGroup(String name) implements AutoCloseable {
     return limit("memory", "memory.limit_in_bytes", bytes);
   }
 
-  /// The command within the limit. If there can be no group, only the JVM is told of it.
-  public Program.Launch maybeLimitMemory(int megabytes, List<String> command) {
-    List<String> prefix;
-    try {
-      prefix = limitMemory((long) megabytes << 20);
-    } catch (UncheckedIOException e) {
-      System.err.println(e.getMessage());
-      prefix = List.of("env", "KVORUM_JAVA_OPTS=-XX:MaxRAM=" + megabytes + "m");
-    }
-    return Program.command(prefix)
+  /// One of Kvorum's commands within a memory limit, with the JVM flags that it ships with.
+  public Program.Launch withinMemory(int megabytes, List<String> command) {
+    return Program.command(limitMemory((long) megabytes << 20))
         .with(command.toArray(String[]::new))
         .asShipped()
         .environment("KVORUM_BUILD", "skip");

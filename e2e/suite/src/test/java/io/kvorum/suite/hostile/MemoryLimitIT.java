@@ -83,13 +83,14 @@ final class MemoryLimitIT {
   @ParameterizedTest
   @MethodSource("limits")
   void member_staysWithinItsLimit_andServes(int megabytes) throws Exception {
+    ControlGroup.needsLimits();
     try (var group = new ControlGroup();
         var member = MemberProcess.named("infra0", directory, "localhost");
         var polite = new StoreClient(member.endpoint(), BOUND)) {
       List<String> flags = member.flags("--", true, "infra0=" + member.peerUrl(), "new");
       member.start(
           group
-              .maybeLimitMemory(megabytes, member.launch().words())
+              .withinMemory(megabytes, member.launch().words())
               .with(flags.toArray(String[]::new))
               .with("--quota-backend-bytes=" + (8L << 30)));
       member.awaitHealthy();

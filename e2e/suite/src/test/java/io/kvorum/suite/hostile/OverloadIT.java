@@ -57,6 +57,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -77,19 +78,23 @@ final class OverloadIT {
 
   @TempDir private Path directory;
 
+  @BeforeAll
+  static void needsLimits() {
+    ControlGroup.needsLimits();
+  }
+
   /// A member, and a polite client of it.
   private final class Pod implements AutoCloseable {
-    final ControlGroup group;
+    final ControlGroup group = new ControlGroup();
     final MemberProcess member = MemberProcess.named("infra0", directory, "localhost");
     final ManagedChannel channel = connect();
     final Deque<Crowd> crowds = new ArrayDeque<>();
 
     Pod(int megabytes) {
-      group = new ControlGroup();
       List<String> flags = member.flags("--", true, "infra0=" + member.peerUrl(), "new");
       member.start(
           group
-              .maybeLimitMemory(megabytes, member.launch().words())
+              .withinMemory(megabytes, member.launch().words())
               .with(flags.toArray(String[]::new))
               .with(
                   "--enable-v2",

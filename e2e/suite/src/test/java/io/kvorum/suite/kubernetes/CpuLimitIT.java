@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.suite.charts.Chart;
 import io.kvorum.suite.members.StoreContents;
+import io.kvorum.testkit.ControlGroup;
 import io.kvorum.testkit.EtcdServer;
 import io.kvorum.testkit.Program;
 import java.nio.file.Path;
@@ -88,9 +89,7 @@ final class CpuLimitIT {
   }
 
   private static LocalKubernetes start(Path directory) throws Exception {
-    if (!"root".equals(System.getProperty("user.name"))) {
-      Program.skipTest("creating a cgroup needs root");
-    }
+    ControlGroup.needsLimits();
     return LocalKubernetes.start(
         directory.resolve("state"), up -> up.with("--no-operator", "--warm-up").asShipped());
   }

@@ -17,6 +17,7 @@ import io.kvorum.suite.history.FreshKeyWriters;
 import io.kvorum.suite.history.StockGoClient;
 import io.kvorum.suite.history.StoreClient;
 import io.kvorum.testkit.Await;
+import io.kvorum.testkit.ControlGroup;
 import io.kvorum.testkit.EtcdServer;
 import io.kvorum.testkit.Pacing;
 import io.kvorum.testkit.Program;
@@ -97,9 +98,7 @@ final class LargeClusterIT {
 
   LargeClusterIT(@TempDir Path directory) {
     Program.needs("etcd");
-    if (!"root".equals(System.getProperty("user.name"))) {
-      Program.skipTest("creating a cgroup needs root");
-    }
+    ControlGroup.needsLimits();
     this.directory = directory;
     kubernetes =
         LocalKubernetes.start(directory.resolve("state"), up -> up.with("--no-sample").asShipped());

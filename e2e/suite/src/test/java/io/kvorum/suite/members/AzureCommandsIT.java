@@ -124,6 +124,7 @@ final class AzureCommandsIT {
   /// Returns the result, without blanks.
   private String runAsJob(AzureServer azure, String... words) throws IOException {
     Path result = directory.resolve("result.json");
+    ControlGroup.needsLimits();
     try (var group = new ControlGroup()) {
       List<String> limited = group.limitMemory(JOB_MEMORY_BYTES);
       Program.Launch launch =
