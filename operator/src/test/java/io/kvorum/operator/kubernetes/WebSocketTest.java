@@ -6,17 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.http.WebSocket;
-import io.kvorum.testkit.Pacing;
+import io.fabric8.kubernetes.client.okhttp.OkHttpClientImpl;
 import java.io.BufferedReader;
+import java.io.ByteArrayOutputStream;
 import java.io.InputStreamReader;
-import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.time.Duration;
 import java.util.Base64;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -34,45 +33,46 @@ final class WebSocketTest {
   private static final int MESSAGES = 2;
   private static final int MESSAGE_BYTES = 60 << 10;
 
-  /// The JDK's client has a race here, which takes many connections to show.
+  /// The JDK's client can lose such a backlog, in a race that a test cannot force.
   @Test
-  void messagesRightAfterTheHandshake_allArrive() throws Exception {
+  void client_isOkHttp() {
+    try (KubernetesClient client = KubernetesClients.of(Config.empty())) {
+      assertThat(client.getHttpClient()).isInstanceOf(OkHttpClientImpl.class);
+    }
+  }
+
+  @Test
+  void messagesInOneWriteWithTheHandshake_allArrive() throws Exception {
+    var inbox = new Inbox(new LinkedBlockingQueue<>());
     try (var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         KubernetesClient client = KubernetesClients.of(Config.empty())) {
-      for (int connection = 0; connection < 600; connection++) {
-        var inbox = new Inbox(new LinkedBlockingQueue<>());
-        var _ =
-            client
-                .getHttpClient()
-                .newWebSocketBuilder()
-                .uri(URI.create("http://127.0.0.1:" + server.getLocalPort()))
-                .buildAsync(inbox);
-        try (Socket socket = server.accept()) {
-          answer(socket, Duration.ofNanos(connection % 60 * 10_000L));
-          for (int i = 0; i < MESSAGES; i++) {
-            assertThat(inbox.numbers().poll(1, TimeUnit.MINUTES))
-                .as("connection %d", connection)
-                .isEqualTo(i);
-          }
+      var _ =
+          client
+              .getHttpClient()
+              .newWebSocketBuilder()
+              .uri(URI.create("http://127.0.0.1:" + server.getLocalPort()))
+              .buildAsync(inbox);
+      try (Socket socket = server.accept()) {
+        answer(socket);
+        for (int i = 0; i < MESSAGES; i++) {
+          assertThat(inbox.numbers().poll(1, TimeUnit.MINUTES)).isEqualTo(i);
         }
       }
     }
   }
 
-  private static void answer(Socket socket, Duration delay) throws Exception {
+  private static void answer(Socket socket) throws Exception {
     String key = "";
     var request = new BufferedReader(new InputStreamReader(socket.getInputStream(), US_ASCII));
     for (String line : request.lines().takeWhile(each -> !each.isEmpty()).toList()) {
       key = line.startsWith("Sec-WebSocket-Key") ? line.substring(line.indexOf(' ') + 1) : key;
     }
     byte[] accept = MessageDigest.getInstance("SHA-1").digest((key + GUID).getBytes(US_ASCII));
-    socket.setTcpNoDelay(true);
-    OutputStream out = socket.getOutputStream();
+    var out = new ByteArrayOutputStream();
     out.write(
         "HTTP/1.1 101 OK\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: %s\r\n\r\n"
             .formatted(Base64.getEncoder().encodeToString(accept))
             .getBytes(US_ASCII));
-    Pacing.pause(delay);
     for (byte i = 0; i < MESSAGES; i++) {
       out.write(
           ByteBuffer.allocate(4 + MESSAGE_BYTES)
@@ -81,6 +81,7 @@ final class WebSocketTest {
               .put(i)
               .array());
     }
+    out.writeTo(socket.getOutputStream());
   }
 
   private record Inbox(BlockingQueue<Integer> numbers) implements WebSocket.Listener {
