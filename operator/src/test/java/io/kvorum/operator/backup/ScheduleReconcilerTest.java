@@ -85,6 +85,7 @@ final class ScheduleReconcilerTest {
     String docs = Files.readString(ProjectRoot.find().resolve("docs/run/metrics.md"));
     assertThat(metrics())
         .filteredOn(line -> line.startsWith("# TYPE "))
+        .isNotEmpty()
         .map(line -> line.split(" ", -1))
         .allSatisfy(
             words -> assertThat(docs).contains("| `%s` | %s |".formatted(words[2], words[3])));

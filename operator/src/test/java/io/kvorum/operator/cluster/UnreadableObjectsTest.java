@@ -47,7 +47,7 @@ final class UnreadableObjectsTest {
 
   @Test
   void integers_haveAMaximum() throws IOException {
-    assertThat(fieldsOfFormat("int32")).allMatch(field -> field.has("maximum"));
+    assertThat(fieldsOfFormat("int32")).isNotEmpty().allMatch(field -> field.has("maximum"));
   }
 
   @Test
