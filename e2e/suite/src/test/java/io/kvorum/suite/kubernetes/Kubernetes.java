@@ -55,6 +55,9 @@ abstract class Kubernetes implements AutoCloseable {
   /// kubectl for this Kubernetes and namespace, to be started.
   abstract Program.Launch launch(String... arguments);
 
+  /// helm for this Kubernetes, to be started.
+  abstract Program.Launch helm(String... arguments);
+
   /// The `host:port` at which this machine reaches the Pod's client port. It is the same for the
   /// life of the Pod.
   abstract String endpoint(JsonNode pod);
@@ -64,6 +67,15 @@ abstract class Kubernetes implements AutoCloseable {
 
   /// Deletes the data directory of the member that runs in the container.
   abstract void removeData(String member, Container container);
+
+  /// Runs a shell command with the container's process ID in `$p`; returns what it printed.
+  abstract String inspect(Container container, String command);
+
+  /// Whether tests may call [#restartApiServer].
+  abstract boolean canRestartApiServer();
+
+  /// Ends the API server and starts it again. It may not be ready yet when this returns.
+  abstract void restartApiServer();
 
   /// Whether tests may call [#powerOff].
   abstract boolean canPowerOff();
@@ -356,7 +368,7 @@ abstract class Kubernetes implements AutoCloseable {
     return endpoints(cluster);
   }
 
-  /// The `host:port` of a cluster's Service for clients. Only a local Kubernetes routes it to
+  /// The `host:port` of a cluster's Service for clients. A real Kubernetes may not route it to
   /// tests.
   String service(String cluster) {
     String path = "/api/v1/namespaces/%s/services/%s-client".formatted(namespace(), cluster);

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The local Kubernetes, started as a user would, in its own directory. Closing it removes the
 /// directory and stops all its processes.
@@ -24,6 +25,9 @@ class LocalKubernetes extends Kubernetes {
 
   private final Path stateDirectory;
   private final String namespace;
+
+  /// The API server, once a test has restarted it. `up` starts only the first.
+  private @Nullable Program apiServer;
 
   private LocalKubernetes(Path stateDirectory, String namespace) {
     this.stateDirectory = stateDirectory;
@@ -119,6 +123,11 @@ class LocalKubernetes extends Kubernetes {
   }
 
   @Override
+  Program.Launch helm(String... arguments) {
+    return KubernetesTools.helm(arguments).with("--kubeconfig=" + kubeconfig());
+  }
+
+  @Override
   String endpoint(JsonNode pod) {
     return pod.at("/status/podIP").asText() + ":" + CLIENT_PORT;
   }
@@ -132,6 +141,32 @@ class LocalKubernetes extends Kubernetes {
   @Override
   void removeData(String member, Container container) {
     Program.command("rm", "-r", dataDirectory(member).toString()).run(COMMAND_BOUND);
+  }
+
+  @Override
+  String inspect(Container container, String command) {
+    return mustSucceed(Program.command("sh", "-c", "p=$0; " + command, container.id()));
+  }
+
+  @Override
+  boolean canRestartApiServer() {
+    return true;
+  }
+
+  /// Kills it, because a graceful stop would wait a minute for its watches.
+  @Override
+  void restartApiServer() {
+    try {
+      String first = Files.readString(stateDirectory.resolve("pids/kube-apiserver"));
+      long pid = apiServer == null ? Long.parseLong(first.split(" ", 2)[0]) : apiServer.pid();
+      String command = Files.readString(Path.of("/proc/" + pid + "/cmdline"));
+      ProcessHandle process = ProcessHandle.of(pid).orElseThrow();
+      process.destroyForcibly();
+      Await.until("the API server has ended", COMMAND_BOUND, () -> !process.isAlive());
+      apiServer = Program.command(command.split("\0")).start();
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot find the API server of " + stateDirectory, e);
+    }
   }
 
   Path dataDirectory(String member) {
@@ -210,6 +245,9 @@ class LocalKubernetes extends Kubernetes {
   public void close() {
     closeProxy();
     Program.Result result = down("--purge");
+    if (apiServer != null) {
+      apiServer.close();
+    }
     if (result.exitCode() != 0) {
       throw new AssertionError("down failed:\n" + result.output() + result.errors());
     }

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// The Kubernetes of the user's kubeconfig, with the operator of this checkout installed.
+/// The Kubernetes of the user's kubeconfig.
 ///
 /// Tests need no route to Pods: they reach members through the API server. They access processes
 /// and volumes through a privileged Pod on each node. Closing deletes the tests' namespaces and
@@ -24,12 +24,15 @@ final class RealKubernetes extends Kubernetes {
 
   private static final String PREFIX = "kvorum-test-";
   private static final String PUBLISHED_IMAGES = "ghcr.io/kvorum";
-  private static final String IMAGES = System.getProperty("suite.images", PUBLISHED_IMAGES);
+  static final String IMAGES = System.getProperty("suite.images", PUBLISHED_IMAGES);
 
   /// Shell commands that take a node's name as their last argument.
   private static final String POWER_OFF = System.getProperty("suite.power-off", "");
 
   private static final String POWER_ON = System.getProperty("suite.power-on", "");
+
+  private static final String RESTART_API_SERVER =
+      System.getProperty("suite.restart-api-server", "");
 
   private final String namespace = PREFIX + UUID.randomUUID().toString().substring(0, 8);
   private final String faults = namespace + "-faults";
@@ -37,24 +40,30 @@ final class RealKubernetes extends Kubernetes {
   private final Map<String, LocalPortForward> forwardsByPod = new ConcurrentHashMap<>();
   private final Set<String> poweredOff = ConcurrentHashMap.newKeySet();
 
+  /// Installs no operator.
   RealKubernetes() {
     rejectIfInUse();
     // Through kubectl's proxy, so that every way to log in works that works for kubectl.
     Config config = Config.empty();
     config.setMasterUrl(api());
     client = new KubernetesClientBuilder().withConfig(config).build();
-    String manifests = kubectl("kustomize", ProjectRoot.find().resolve("manifests").toString());
-    applyAnywhere(manifests.replace(PUBLISHED_IMAGES, IMAGES));
     startShells();
     kubectl("create", "namespace", namespace);
-    // An operator from an earlier run has another image of the same name.
-    kubectl("rollout", "restart", "-n", OPERATOR_NAMESPACE, "deploy/kvorum-operator");
-    kubectl("rollout", "status", "-n", OPERATOR_NAMESPACE, "deploy/kvorum-operator");
     // No Pod is admitted before it.
     await(
         "the namespace has its service account",
         COMMAND_BOUND,
         () -> tryKubectl("", "get", "serviceaccount", "default").exitCode() == 0);
+  }
+
+  /// Installs the operator of this checkout.
+  RealKubernetes withOperator() {
+    String manifests = kubectl("kustomize", ProjectRoot.find().resolve("manifests").toString());
+    applyAnywhere(manifests.replace(PUBLISHED_IMAGES, IMAGES));
+    // An operator from an earlier run has another image of the same name.
+    kubectl("rollout", "restart", "-n", OPERATOR_NAMESPACE, "deploy/kvorum-operator");
+    kubectl("rollout", "status", "-n", OPERATOR_NAMESPACE, "deploy/kvorum-operator");
+    return this;
   }
 
   private void startShells() {
@@ -117,6 +126,11 @@ final class RealKubernetes extends Kubernetes {
     return KubernetesTools.kubectl("--namespace", namespace).with(arguments);
   }
 
+  @Override
+  Program.Launch helm(String... arguments) {
+    return KubernetesTools.helm(arguments);
+  }
+
   /// `kubectl port-forward` would end with the first connection that breaks.
   @Override
   String endpoint(JsonNode pod) {
@@ -134,19 +148,20 @@ final class RealKubernetes extends Kubernetes {
 
   @Override
   void signal(Container container, String signal) {
-    forProcesses(container, "kill -%s $p || :".formatted(signal));
+    inspect(container, "kill -%s $p || :".formatted(signal));
   }
 
   @Override
   void removeData(String member, Container container) {
-    forProcesses(container, "rm -rf /proc/$p/root/var/lib/kvorum/data");
+    inspect(container, "rm -rf /proc/$p/root/var/lib/kvorum/data");
   }
 
-  /// Runs a command for each process `$p` of the container. Runtimes name a container's control
-  /// group after its ID.
-  private void forProcesses(Container container, String command) {
+  /// Runs the command for each process of the container. Runtimes name a container's control group
+  /// after its ID.
+  @Override
+  String inspect(Container container, String command) {
     if (container.id().isEmpty()) {
-      return;
+      return "";
     }
     await(
         "a shell runs on " + container.node(),
@@ -155,7 +170,7 @@ final class RealKubernetes extends Kubernetes {
     String script =
         "for f in $(grep -sl \"$1\" /proc/[0-9]*/cgroup); do p=${f#/proc/}; p=${p%%/*}; %s; done"
             .formatted(command);
-    kubectl(
+    return kubectl(
         "exec",
         "-n",
         faults,
@@ -177,6 +192,16 @@ final class RealKubernetes extends Kubernetes {
         .map(pod -> pod.at("/metadata/name").asText())
         .findFirst()
         .orElse("");
+  }
+
+  @Override
+  boolean canRestartApiServer() {
+    return !RESTART_API_SERVER.isEmpty();
+  }
+
+  @Override
+  void restartApiServer() {
+    mustSucceed(Program.command("sh", "-c", RESTART_API_SERVER));
   }
 
   @Override

@@ -45,7 +45,7 @@ final class SharedKubernetes implements BeforeAllCallback, ParameterResolver {
 
   private static Kubernetes open(ExtensionContext context) {
     if (Boolean.getBoolean("suite.kubernetes")) {
-      return new RealKubernetes();
+      return new RealKubernetes().withOperator();
     }
     Class<?> test = context.getRequiredTestClass();
     String kind = test.isAnnotationPresent(Disruptive.class) ? "disruptive" : "calm";
