@@ -181,6 +181,7 @@ nav:
           - develop/fuzzing.md
           - develop/faults.md
           - develop/ordinary-day.md
+          - develop/soak.md
           - develop/benchmarks.md
           - develop/workloads.md
           - develop/etcd-weaknesses.md

@@ -37,13 +37,20 @@ default StorageClass, and access to the images of `./kvorum images`, busybox:1.3
   --images PREFIX       where the images are, such as registry.example.org/kvorum (default: ghcr.io/kvorum, which may be preloaded)
   --power-off COMMAND   command that stops a node, given its name ('docker kill' for kind); without it, node loss is not tested
   --power-on COMMAND    command that starts the node again ('docker start' for kind)
+
+YearIT, the soak, runs there only if you name it: docs/develop/soak.md says what else it needs. Only it uses these flags:
+
+  --chart FILE                  the operator's chart, such as a release's kvorum-VERSION.tgz (default: that of the checkout)
+  --restart-api-server COMMAND  command that restarts the API server; without it, that is not tested
 TEXT
 }
 
-# Selects the cluster of the kubeconfig, one class at a time. Without class names it selects every scenario.
+# Selects the cluster of the kubeconfig, one class at a time. Without class names it selects every scenario but the soak,
+# which needs seven nodes and a route to Services.
 choose_kubernetes() {
   local name ready context
   [ "${place[power-off]:+given}" = "${place[power-on]:+given}" ] || fail '--power-off and --power-on must be used together'
+  [ -z "${place[chart]:-}" ] || place[chart]=$(realpath -e "${place[chart]}") || fail '--chart must name a file'
   context=$(kubectl config current-context 2>&1) && ready=$(kubectl get --raw /readyz --request-timeout=20s 2>&1) \
     || fail "--kubernetes needs kubectl and a reachable cluster; set KUBECONFIG. ${ready:-$context}"
   printf 'kvorum: testing against the Kubernetes context %s\n' "$context" >&2
@@ -51,7 +58,7 @@ choose_kubernetes() {
   for name in "${!place[@]}"; do
     arguments+=("-Dsuite.$name=${place[$name]}")
   done
-  [ ${#names[@]} -gt 0 ] || mapfile -t names < <(grep -rlx @AnyKubernetes "$root/e2e/suite/src" | sed 's,.*/,,; s,\.java$,,')
+  [ ${#names[@]} -gt 0 ] || mapfile -t names < <(grep -rlx --exclude=YearIT.java @AnyKubernetes "$root/e2e/suite/src" | sed 's,.*/,,; s,\.java$,,')
 }
 
 # Selects the classes in `names` and their modules.
@@ -181,7 +188,7 @@ run_tests() {
         ;;
       --prepare) get_all_tools; return ;;
       --kubernetes) real=yes ;;
-      --images | --power-off | --power-on)
+      --images | --power-off | --power-on | --chart | --restart-api-server)
         [ -n "${2:-}" ] || fail "$1 needs a value"
         place[${1#--}]=$2
         shift
@@ -192,7 +199,7 @@ run_tests() {
     esac
     shift
   done
-  [ -n "$real" ] || [ ${#place[@]} = 0 ] || fail '--images, --power-off and --power-on require --kubernetes'
+  [ -n "$real" ] || [ ${#place[@]} = 0 ] || fail "these flags require --kubernetes:$(printf ' --%s' "${!place[@]}")"
   [ -z "$real" ] || choose_kubernetes
   find_jdk
   lock_builds
