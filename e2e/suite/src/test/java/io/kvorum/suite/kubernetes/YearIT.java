@@ -75,16 +75,12 @@ final class YearIT {
   }
 
   private static void labelNodes(Kubernetes kubernetes) {
-    List<String> nodes =
-        kubernetes
-            .get("/api/v1/nodes")
-            .path("items")
-            .valueStream()
-            .filter(
-                node -> !node.at("/spec/taints").findValuesAsText("effect").contains("NoSchedule"))
-            .map(node -> node.at("/metadata/name").asText())
-            .toList();
-    assertThat(nodes).as("the schedulable nodes").hasSizeGreaterThanOrEqualTo(NODES.size());
+    // A new node has a taint at first.
+    Kubernetes.await(
+        NODES.size() + " nodes are schedulable",
+        Kubernetes.COMMAND_BOUND,
+        () -> schedulableNodes(kubernetes).size() >= NODES.size());
+    List<String> nodes = schedulableNodes(kubernetes);
     for (int i = 0; i < NODES.size(); i++) {
       kubernetes.kubectl(
           "label",
@@ -93,6 +89,17 @@ final class YearIT {
           SoakCluster.POOL + "=" + NODES.get(i).getFirst(),
           Year.ZONE + "=" + NODES.get(i).getLast());
     }
+  }
+
+  private static List<String> schedulableNodes(Kubernetes kubernetes) {
+    return         kubernetes
+            .get("/api/v1/nodes")
+            .path("items")
+            .valueStream()
+            .filter(
+                node -> !node.at("/spec/taints").findValuesAsText("effect").contains("NoSchedule"))
+            .map(node -> node.at("/metadata/name").asText())
+            .toList();
   }
 
   /// It takes over the operator that other tests have left.
