@@ -19,7 +19,7 @@ public record Command(String position, String text, List<String> shown) {
   private static final String PROMPT = "$ ";
   private static final String ANY_LINES = "...";
   private static final String ANY_CHARACTERS = "…";
-  private static final Pattern DIGIT = Pattern.compile("\\d");
+  private static final Pattern VARYING = Pattern.compile("\\d.|.\\d");
   private static final Pattern HERE_DOCUMENT = Pattern.compile("(?<!<)<<-? *['\"]?(\\w+)");
   private static final Pattern QUOTED_OR_COMMENT =
       Pattern.compile("'[^']*'|\"([^\"\\\\]++|(?s:\\\\.))*+\"|\\\\.|(?<=\\s)#.*");
@@ -57,7 +57,7 @@ public record Command(String position, String text, List<String> shown) {
   /// - A command that shows nothing may print anything.
   /// - Blank lines and the width of spaces do not count.
   /// - A line `...` matches any lines, and `…` any part of a line.
-  /// - A word that holds a digit matches any word.
+  /// - A word that holds a digit matches any word. A single digit is a count, and must be equal.
   public boolean shows(String output) {
     return shows(output, true);
   }
@@ -91,7 +91,7 @@ public record Command(String position, String text, List<String> shown) {
   private static Pattern pattern(String line, boolean numbersVary) {
     return Pattern.compile(
         words(line).stream()
-            .map(word -> numbersVary && DIGIT.matcher(word).find() ? "\\S+" : quoted(word))
+            .map(word -> numbersVary && VARYING.matcher(word).find() ? "\\S+" : quoted(word))
             .collect(Collectors.joining(" ")));
   }
 

@@ -91,6 +91,7 @@ final class PageTest {
     "demo-1 Ready 5s, demo-2 Ready <none>, true",
     "demo-1 Ready 5s, demo-1 Failed 5s, false",
     "demo-1 Ready 5s, demo-1 Ready, false",
+    "voters 3, voters 2, false",
     "a|...|d, a|b|c|d, true",
     "a|...|d, a|d, true",
     "...|a|b, a|a|b, true",
@@ -107,9 +108,9 @@ final class PageTest {
 
   @Test
   void exactComparison_includesNumbers() {
-    var command = new Command("guide.md:1", "ls", List.of("revision 2 of …"));
+    var command = new Command("guide.md:1", "ls", List.of("revision 12 of …"));
 
-    assertThat(command.showsExactly("revision 2 of 7")).isTrue();
-    assertThat(command.showsExactly("revision 3 of 7")).isFalse();
+    assertThat(command.showsExactly("revision 12 of 7")).isTrue();
+    assertThat(command.showsExactly("revision 13 of 7")).isFalse();
   }
 }

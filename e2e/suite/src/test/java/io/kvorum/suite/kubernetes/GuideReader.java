@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.suite.docs.Command;
 import io.kvorum.suite.docs.Page;
 import io.kvorum.testkit.ProjectRoot;
+import io.kvorum.testkit.azure.AzureServer;
 import io.kvorum.testkit.s3.S3Server;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,6 +28,7 @@ final class GuideReader implements AutoCloseable {
   private final List<Replacement> replacements = new ArrayList<>();
   private final List<String> problems = new ArrayList<>();
   private @Nullable S3Server s3;
+  private @Nullable AzureServer azure;
 
   private record Replacement(Pattern pattern, String with) {}
 
@@ -74,6 +76,16 @@ final class GuideReader implements AutoCloseable {
         .replacing(
             "\\{bucket:",
             "{endpoint: \"%s\", addressingStyle: Path, bucket:".formatted(s3.endpoint()));
+  }
+
+  /// Provides the container `backups` on Azure, in place of the guide's `account:`. Its key is in
+  /// `$AZURE_STORAGE_KEY`.
+  GuideReader givenAzure() throws IOException {
+    azure = new AzureServer(Files.createTempDirectory(directory, "azure"));
+    return given("export AZURE_STORAGE_KEY=" + AzureServer.KEY)
+        .replacing(
+            "account: \\w+",
+            "account: %s, endpoint: '%s'".formatted(AzureServer.ACCOUNT, azure.endpoint()));
   }
 
   /// Replaces a placeholder in all files and commands, as `String.replaceAll` does.
@@ -129,11 +141,14 @@ final class GuideReader implements AutoCloseable {
   }
 
   @Override
-  public void close() {
+  public void close() throws IOException {
     terminal.close();
     kubernetes.close();
     if (s3 != null) {
       s3.close();
+    }
+    if (azure != null) {
+      azure.close();
     }
   }
 }

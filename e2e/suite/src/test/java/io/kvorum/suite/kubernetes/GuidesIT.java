@@ -33,6 +33,11 @@ final class GuidesIT {
   }
 
   @Test
+  void azure(LocalKubernetes shared) throws IOException {
+    reader(shared).givenCluster().givenAzure().follow("azure.md");
+  }
+
+  @Test
   void users(LocalKubernetes shared) throws IOException {
     reader(shared).follow("users.md");
   }
