@@ -24,7 +24,9 @@ final class GuidesIT {
 
   @Test
   void install() throws IOException {
-    readerWithoutOperator().follow("install.md", "production.md");
+    readerWithoutOperator()
+        .given("for n in 1 2 3; do kubectl label node node-$n topology.kubernetes.io/zone=$n; done")
+        .follow("install.md", "production.md", "uninstall.md");
   }
 
   @Test
