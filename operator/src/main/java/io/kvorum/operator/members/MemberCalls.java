@@ -109,7 +109,7 @@ public final class MemberCalls implements MemberStatusSource {
       replies.forEach((name, reply) -> {
         MemberEndpoint endpoint = Objects.requireNonNull(endpoints.get(name));
         if (reply.leader().isEmpty()) {
-          stores.witness(endpoint, clusterId);
+          stores.confirmQuorum(endpoint, clusterId);
         } else if (!reply.learner() && replies.size() > 2) {
           stores.watchLeader(endpoint);
         }

@@ -109,7 +109,7 @@ public final class AdminClient implements AutoCloseable {
   private static final Metadata.Key<String> SNAPSHOT = key("kvorum-snapshot");
   private static final Metadata.Key<String> STATE_ID = key("kvorum-state-id");
   private static final Metadata.Key<String> BY_MAJORITY = key("kvorum-corrupt-by-majority");
-  private static final Metadata.Key<String> WITNESS = key("kvorum-witness");
+  private static final Metadata.Key<String> QUORUM_CONFIRMED = key("kvorum-witness");
   private static final Metadata.Key<String> REQUIRES_LEADER = key("hasleader");
   private static final Metadata.Key<String> LIVE_BYTES = key("kvorum-live-bytes");
   private static final Metadata.Key<String> DISK_FREE_BYTES = key("kvorum-disk-free-bytes");
@@ -346,9 +346,9 @@ public final class AdminClient implements AutoCloseable {
 
   /// Tells a member that its cluster has just served a linearizable read. Nothing waits for the
   /// answer, because the next pass repeats the call.
-  public void witness(MemberEndpoint endpoint, String clusterId) {
+  public void confirmQuorum(MemberEndpoint endpoint, String clusterId) {
     var told = new Metadata();
-    told.put(WITNESS, clusterId);
+    told.put(QUORUM_CONFIRMED, clusterId);
     var _ =
         MaintenanceGrpc.newFutureStub(channel(endpoint))
             .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(told))

@@ -105,7 +105,7 @@ public final class ClusterSimulation {
   boolean namesPodSettings;
 
   /// Whether a member that is cut off learns that the others serve.
-  boolean hasWitness;
+  boolean getsConfirmation;
 
   /// What stands for every hash while a comparison runs or fails.
   Optional<String> unfinishedHash = Optional.empty();
@@ -615,7 +615,7 @@ public final class ClusterSimulation {
   /// A member finds itself degraded only beside a healthy majority, and after it has caught up
   /// once.
   private boolean isDegraded(String name) {
-    return (isSlow(name) || (hasWitness && isCutOff(name)))
+    return (isSlow(name) || (getsConfirmation && isCutOff(name)))
         && runsAsVoter(name, Duration.ZERO)
         && !(isCutOff(name) && Objects.requireNonNull(kubernetes.pods.get(name)).startedCutOff)
         && runningVoters(Duration.ZERO).stream().filter(id -> !isSlow(nameOf(id))).count()

@@ -40,7 +40,7 @@ final class DegradedMemberSimulationTest {
     var scenario =
         new FaultScenario(
             random, (desired, seen) -> Planner.next(desired, seen).step(), seen -> seen);
-    scenario.world.hasWitness = true;
+    scenario.world.getsConfirmation = true;
     return scenario;
   }
 
@@ -299,7 +299,7 @@ final class DegradedMemberSimulationTest {
     edit();
     scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
     scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
-    world.hasWitness = false;
+    world.getsConfirmation = false;
     volume("demo-1").cutOff = true;
     requireReplaced("demo-1");
   }
@@ -615,7 +615,7 @@ final class DegradedMemberSimulationTest {
           FaultScenario faults = scenario(random);
           ClusterSimulation world = faults.world;
           faults.discardsDamage = false;
-          world.hasWitness = random.nextInt(4) > 0;
+          world.getsConfirmation = random.nextInt(4) > 0;
           world.kubernetes.nodes = 7;
           world.scale(random.nextInt(3, 6));
           faults.calmDown();
@@ -636,7 +636,7 @@ final class DegradedMemberSimulationTest {
                           .filter(pod -> pod.template.equals(own))
                           .count()
                       == 1;
-          Instant limit = world.now.plus(Duration.ofMinutes(world.hasWitness && !retries ? 6 : 16));
+          Instant limit = world.now.plus(Duration.ofMinutes(world.getsConfirmation && !retries ? 6 : 16));
           world.afterTick =
               () ->
                   assertThat(world.now.isBefore(limit) || !world.members().contains(victim))

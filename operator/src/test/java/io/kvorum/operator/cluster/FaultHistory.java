@@ -70,7 +70,7 @@ final class FaultHistory {
     kubernetes.unplaceable.add("unplaceable");
     kubernetes.rejected.add("rejected");
     kubernetes.volumesMove = random.nextBoolean();
-    world.hasWitness = random.nextBoolean();
+    world.getsConfirmation = random.nextBoolean();
     edit("t1");
     while (!(last instanceof Step.Done)) {
       reconcile();

@@ -247,7 +247,7 @@ final class LostPodSimulationTest {
   @Test
   void lastVoterThatIsCutOff_isRestartedAndNotReplaced() {
     var run = new Run(Clients.TLS, true);
-    run.sim.world.hasWitness = true;
+    run.sim.world.getsConfirmation = true;
     run.cutOffVersion("1.0.0");
     run.edit(Clients.TLS, Rest.NEWER);
     run.until(() -> run.last instanceof Step.Done);
@@ -366,7 +366,7 @@ final class LostPodSimulationTest {
   void cutOffVoterDuringCorrupt_isKeptWhileHashesAreUnknown(String hash) {
     var run = new Run(Clients.TLS, true);
     var world = run.sim.world;
-    world.hasWitness = true;
+    world.getsConfirmation = true;
     world.unfinishedHash = Optional.of(hash);
     run.kept.add("demo-3");
     run.volume("demo-3").cutOff = true;
@@ -413,7 +413,7 @@ final class LostPodSimulationTest {
   void wrongEdit_doesNotStopTheSuccessorOfACutOffVoter(Defect defect) {
     var run = new Run(Clients.TLS, true);
     run.kubernetes.mostPods = 3;
-    run.sim.world.hasWitness = true;
+    run.sim.world.getsConfirmation = true;
     run.breakVersion("1.0.1", defect);
     run.volume("demo-3").cutOff = true;
     run.edit(Clients.TLS, Rest.NEWER);
@@ -431,7 +431,7 @@ final class LostPodSimulationTest {
   @EnumSource
   void oldSettingsThatStartNoPod_delayARepairOnlyBriefly(Defect defect) {
     var run = new Run(Clients.TLS, true);
-    run.sim.world.hasWitness = true;
+    run.sim.world.getsConfirmation = true;
     run.volume("demo-3").cutOff = true;
     run.edit(Clients.TLS, Rest.NEWER);
     run.breakNewPods("1.0.0", defect);
@@ -448,7 +448,7 @@ final class LostPodSimulationTest {
       Rest edit, int replicas, int minutes) {
     var run = new Run(Clients.TLS, true);
     run.replicas = replicas;
-    run.sim.world.hasWitness = true;
+    run.sim.world.getsConfirmation = true;
     run.volume("demo-3").cutOff = true;
     run.edit(Clients.TLS, edit);
     run.sim.onNewPod =
@@ -471,7 +471,7 @@ final class LostPodSimulationTest {
     var run = new Run(Clients.TLS, true);
     run.kubernetes.nodes = 10;
     run.scale(5);
-    run.sim.world.hasWitness = true;
+    run.sim.world.getsConfirmation = true;
     run.breakVersion("1.0.1", defect);
     run.volume("demo-4").cutOff = true;
     run.volume("demo-5").cutOff = true;
@@ -706,7 +706,7 @@ final class LostPodSimulationTest {
     int size = any(random, List.of(3, 5));
     run.kubernetes.nodes = 10;
     run.scale(size);
-    world.hasWitness = true;
+    world.getsConfirmation = true;
     Rest sound = any(random, List.of(Rest.VALID, Rest.NEWER));
     run.breakNewPods(
         sound == Rest.VALID ? "1.0.1" : "1.0.0", any(random, List.of(Defect.values())));
@@ -729,7 +729,7 @@ final class LostPodSimulationTest {
   private static Run disturbed(RandomGenerator random, String broken, List<Rest> edits) {
     var run = new Run(any(random, List.of(Clients.values())), true);
     run.mostWrongPods = Integer.MAX_VALUE;
-    run.sim.world.hasWitness = random.nextBoolean();
+    run.sim.world.getsConfirmation = random.nextBoolean();
     run.beginChange(random);
     run.kept.addAll(List.of("demo-1", "demo-2"));
     if (run.kubernetes.clusterRecord.lastReplacement() == null

@@ -67,7 +67,7 @@ final class AvailabilityProbe implements AutoCloseable {
       client = new StoreClient(members.get(dialled++ % members.size()), TIMEOUT);
     }
     try {
-      return client.put("witness", "") > 0;
+      return client.put("probe", "") > 0;
     } catch (StatusRuntimeException _) {
       client.close();
       client = null;

@@ -78,7 +78,7 @@ final class ChaosIT {
     var random = new SplittableRandom(seed);
     List<Edit> edits = List.copyOf(EnumSet.complementOf(EnumSet.of(Edit.UNDO)));
     try (var cluster = new ClusterFixture(kubernetes, "chaos", 3, MANIFEST);
-        var witness = cluster.witness()) {
+        var availabilityProbe = cluster.availabilityProbe()) {
       List<Fault> faults =
           Stream.of(Fault.values()).filter(each -> offers(kubernetes, each)).toList();
       Instant end = Instant.now().plus(Duration.ofHours(1));
@@ -114,14 +114,14 @@ final class ChaosIT {
                           .equals("Healthy"));
             });
 
-        Duration disagreement = witness.takeDisagreement();
+        Duration disagreement = availabilityProbe.takeDisagreement();
         System.out.printf(
             "  longest outage %d ms, status behind for %d ms%n",
-            witness.takeOutage().toMillis(), disagreement.toMillis());
+            availabilityProbe.takeOutage().toMillis(), disagreement.toMillis());
         assertThat(disagreement).as(what).isLessThan(STATUS_FOLLOWS);
       }
       cluster.act("a quorum hangs", 3, () -> hangQuorum(kubernetes, cluster.members()));
-      System.out.println(witness.looks() + " times the status was held against a write");
+      System.out.println(availabilityProbe.looks() + " times the status was held against a write");
       cluster.checkHistory();
     }
   }

@@ -182,7 +182,7 @@ final class ClusterFixture implements AutoCloseable {
   }
 
   /// Begins to hold its status against what a client sees.
-  AvailabilityProbe witness() {
+  AvailabilityProbe availabilityProbe() {
     return new AvailabilityProbe(endpoints::get, rows);
   }
 

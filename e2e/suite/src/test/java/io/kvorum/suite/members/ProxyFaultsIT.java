@@ -48,25 +48,25 @@ final class ProxyFaultsIT {
         var proxy = new ProxyProcess(directory).start(cluster.endpoints());
         var client = new StoreClient(proxy.endpoint());
         // Never killed, so what it tells is the truth.
-        var witness = new StoreClient(cluster.member(0).endpoint());
-        var truth = new WatchRecording(witness.channel(), all().build()).awaitCreated()) {
+        var direct = new StoreClient(cluster.member(0).endpoint());
+        var truth = new WatchRecording(direct.channel(), all().build()).awaitCreated()) {
       var tapes = new ArrayList<WatchRecording>();
       long compacted = 0;
-      long newest = write(witness, 0, random);
+      long newest = write(direct, 0, random);
       for (int step = 1; step <= STEPS; step++) {
-        newest = Math.max(newest, write(witness, step, random));
+        newest = Math.max(newest, write(direct, step, random));
         if (step % 15 == 0) {
           tapes.add(new WatchRecording(client.channel(), wanted(compacted, newest, random)));
         }
         if (step % 90 == 0) {
           // Whoever is further back would be told so, and rightly.
-          long mark = settled(witness);
+          long mark = settled(direct);
           tapes.forEach(tape -> tape.awaitRevision(mark));
-          compacted = compact(witness, mark - 20);
+          compacted = compact(direct, mark - 20);
         }
         fault(cluster, step);
       }
-      long last = Math.max(newest, settled(witness));
+      long last = Math.max(newest, settled(direct));
       truth.awaitRevision(last);
       assertThat(tapes).hasSize(STEPS / 15);
       for (WatchRecording tape : tapes) {

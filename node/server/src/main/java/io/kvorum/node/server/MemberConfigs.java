@@ -35,7 +35,7 @@ final class MemberConfigs {
         new MemberConfig.Versions(Version.ETCD_API, Version.product()),
         config.auth(),
         config.audit(),
-        Optional.of(tls.witnesses()));
+        Optional.of(tls.quorumProbes()));
   }
 
   static MemberConfig.Peers peers(NodeConfig config, NodeTls tls) {

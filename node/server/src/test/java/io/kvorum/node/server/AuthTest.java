@@ -63,7 +63,7 @@ import io.kvorum.node.proto.standby.StandbyGrpc;
 import io.kvorum.node.proto.tenancy.TenancyGrpc;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClientIdentity;
-import io.kvorum.node.server.api.auth.OperatorWitness;
+import io.kvorum.node.server.api.auth.OperatorConfirmation;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Golden;
 import io.kvorum.testkit.Pacing;
@@ -133,7 +133,7 @@ class AuthTest {
   }
 
   @Test
-  void witness_isOnlyRoot_andNamesThisCluster() {
+  void quorumConfirmation_comesOnlyFromRoot_andNamesThisCluster() {
     try (var cluster = LocalCluster.started(directory, 1)) {
       enable(cluster.node(1));
       var backend = (Backend) cluster.node(1).status();
@@ -150,15 +150,15 @@ class AuthTest {
   private static boolean isBelieved(
       Backend backend, boolean hasAdminPort, String user, String clusterId) {
     var believed = new AtomicBoolean();
-    var witness =
-        new OperatorWitness(
+    var interceptor =
+        new OperatorConfirmation(
             LocalCluster.CLUSTER_ID, backend::accounts, hasAdminPort, () -> believed.set(true));
     var headers = new Metadata();
     headers.put(Metadata.Key.of("kvorum-witness", Metadata.ASCII_STRING_MARSHALLER), clusterId);
     var caller = new ClientIdentity.Known(new Identity(user, backend.accounts().revision(), true));
     Context.current()
         .withValue(ClientIdentity.Credentials.KEY, () -> caller)
-        .run(() -> witness.interceptCall(null, headers, (_, _) -> new ServerCall.Listener<>() {}));
+        .run(() -> interceptor.interceptCall(null, headers, (_, _) -> new ServerCall.Listener<>() {}));
     return believed.get();
   }
 

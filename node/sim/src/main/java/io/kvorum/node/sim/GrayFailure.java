@@ -22,8 +22,8 @@ final class GrayFailure {
   private static final int CATCH_UP_SECONDS = 3;
   private static final int QUIET_SECONDS = 4;
 
-  /// How long a witness waits for its read.
-  private static final int WITNESS_DELAY = 200;
+  /// How long a quorum probe waits for its read.
+  private static final int PROBE_DELAY = 200;
 
   private final Simulation simulation;
   private final GrayFault fault;
@@ -175,8 +175,8 @@ final class GrayFailure {
       simulation.pass(1);
       for (SimulatedProcess process : simulation.processes()) {
         check(process);
-        if (process.verdict().wantsWitness() && tick % 10 == 0) {
-          simulation.processes().forEach(peer -> askWitness(process, peer));
+        if (process.verdict().needsConfirmation() && tick % 10 == 0) {
+          simulation.processes().forEach(peer -> probeQuorum(process, peer));
         }
       }
     }
@@ -210,14 +210,14 @@ final class GrayFailure {
   }
 
   /// The peer is reached as a client reaches it. A linearizable read proves its quorum.
-  private void askWitness(SimulatedProcess asker, SimulatedProcess peer) {
+  private void probeQuorum(SimulatedProcess asker, SimulatedProcess peer) {
     ClientOperation read = simulation.clients.get(peer, SimulationPlan.KEYS - 1);
     asker.later(
-        WITNESS_DELAY,
+        PROBE_DELAY,
         () -> {
           if (read.result() instanceof ClientOperation.Result.Seen
-              || simulation.bug == PlantedBug.WITNESS_NEEDS_NO_QUORUM) {
-            asker.post(Replica::witnessed);
+              || simulation.bug == PlantedBug.PROBE_NEEDS_NO_QUORUM) {
+            asker.post(Replica::quorumConfirmed);
           }
         });
   }

@@ -43,8 +43,8 @@ public enum PlantedBug {
   /// A commit that waited goes to all followers, also to those that lack the entries.
   TELLS_ALL_OF_HELD_COMMIT,
 
-  /// A witness vouches for any peer that runs, with or without a quorum.
-  WITNESS_NEEDS_NO_QUORUM,
+  /// A quorum probe succeeds at any peer that runs, with or without a quorum.
+  PROBE_NEEDS_NO_QUORUM,
 
   /// A client that is drained repeats its unanswered writes on the next member.
   REPEATS_WRITES_WHEN_SENT_AWAY,

@@ -49,7 +49,7 @@ final class ServiceClients {
   void tick(Mode mode) {
     ticks++;
     for (SimulatedProcess process : simulation.processes()) {
-      if (!process.verdict().step().isAtLeast(Step.UNREADY) && !process.verdict().wantsWitness()) {
+      if (!process.verdict().step().isAtLeast(Step.UNREADY) && !process.verdict().needsConfirmation()) {
         lastReady.put(process.machine.id, simulation.schedule.now());
       }
     }

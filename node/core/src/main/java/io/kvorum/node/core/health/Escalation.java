@@ -27,7 +27,7 @@ final class Escalation {
 
   /// How long a member is unready before it drains its clients. The kubelet's probe and the Service
   /// must drop it in this time, or the clients come back. It takes half as long if probes have
-  /// already waited for a witness.
+  /// already waited for a quorum confirmation.
   private static final long UNREADY_MILLIS = 4_000;
 
   /// A client must have read the GOAWAY before its call ends, or it repeats the call here.
@@ -39,7 +39,7 @@ final class Escalation {
   private final long tickMillis;
   private final Map<Symptom, Course> courses = new EnumMap<>(Symptom.class);
   private long nowMillis;
-  private boolean wantsWitness;
+  private boolean needsConfirmation;
 
   /// When the member last passed its readiness probes.
   private long readyMillis;
@@ -73,10 +73,10 @@ final class Escalation {
   /// Begins a tick. Then each symptom is observed or cleared, and [#act] ends the tick.
   void begin(long now, boolean wanted) {
     nowMillis = now;
-    if (!wantsWitness && step().isReady()) {
+    if (!needsConfirmation && step().isReady()) {
       readyMillis = now;
     }
-    wantsWitness = wanted;
+    needsConfirmation = wanted;
   }
 
   /// @param finding null unless the symptom shows clearly
@@ -153,7 +153,7 @@ final class Escalation {
 
   Verdict verdict() {
     boolean stuck = drain != null && drain.standstillMillis >= STUCK_MILLIS;
-    return new Verdict(step(), evidence(), wantsWitness, stuck);
+    return new Verdict(step(), evidence(), needsConfirmation, stuck);
   }
 
   Step step() {

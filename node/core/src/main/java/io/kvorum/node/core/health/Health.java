@@ -31,7 +31,7 @@ public final class Health {
   /// A call that waits this long has failed. It is etcdctl's default deadline.
   private static final int FAILED_PERIODS = 5;
 
-  /// How long the last reports count if no more arrive, and a witness's word.
+  /// How long the last reports count if no more arrive, and a quorum confirmation.
   private static final int RECENT_PERIODS = 10;
 
   /// Slowness costs a cluster at most one change of its leader in this time, because it may come
@@ -70,7 +70,7 @@ public final class Health {
   private long acknowledgedMillis;
   private long followedMillis;
   private long inheritedMillis = NEVER;
-  private long witnessedMillis = NEVER;
+  private long quorumConfirmedMillis = NEVER;
 
   /// What the replica knows at a tick.
   ///
@@ -115,10 +115,10 @@ public final class Health {
     }
   }
 
-  /// A witness has just seen the other members serve.
-  public void witnessed() {
+  /// Notes a quorum confirmation: a probe or the operator has just seen the other members serve.
+  public void quorumConfirmed() {
     if (isCutOff()) {
-      witnessedMillis = nowMillis;
+      quorumConfirmedMillis = nowMillis;
     }
   }
 
@@ -173,7 +173,7 @@ public final class Health {
       inheritedMillis = nowMillis;
     }
     if (!isCutOff() && escalation.step().isReady()) {
-      witnessedMillis = NEVER;
+      quorumConfirmedMillis = NEVER;
     }
   }
 
@@ -270,7 +270,7 @@ public final class Health {
   /// because it may be the reason why they do not.
   private boolean isDispensable(Symptom symptom) {
     boolean hearsNobody = count(FRESH_PERIODS, _ -> true) == 0;
-    if (isWitnessed() && (isCutOff() || hearsNobody)) {
+    if (isQuorumConfirmed() && (isCutOff() || hearsNobody)) {
       return true;
     }
     int age = hearsNobody ? RECENT_PERIODS : FRESH_PERIODS;
@@ -291,7 +291,7 @@ public final class Health {
           case SLOW, SLOW_DISK -> fasterPeers(millis, RATIO) >= quorum;
           case FAILING -> hasFailed(millis) && count(FRESH_PERIODS, this::serves) >= quorum;
           case NO_ROOM -> readings.outOfRoom();
-          case PARTITIONED -> isCutOff() && (isWitnessed() || isVouchedFor());
+          case PARTITIONED -> isCutOff() && (isQuorumConfirmed() || isVouchedFor());
         };
     return shows ? new Evidence(symptom, millis, describe(symptom, millis)) : null;
   }
@@ -355,13 +355,13 @@ public final class Health {
     return peer.readyVoters() >= quorum && peer.cutOff() < contactPeriods * periodMillis;
   }
 
-  /// Whether a peer that is still heard does the job of a witness.
+  /// Whether a peer that is still heard confirms that the others serve.
   private boolean isVouchedFor() {
     return count(CUT_OFF_PERIODS, peer -> hasMajority(peer, 1)) > 0;
   }
 
-  private boolean isWitnessed() {
-    return witnessedMillis > ago(RECENT_PERIODS);
+  private boolean isQuorumConfirmed() {
+    return quorumConfirmedMillis > ago(RECENT_PERIODS);
   }
 
   // ---- Reports

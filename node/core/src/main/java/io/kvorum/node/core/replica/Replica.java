@@ -380,10 +380,10 @@ public final class Replica {
     }
   }
 
-  /// A witness has just seen the other members serve with a quorum. Repeat it while
-  /// [Verdict#wantsWitness].
-  public void witnessed() {
-    health.witnessed();
+  /// Notes that a probe or the operator has just seen the other members serve with a quorum.
+  /// Repeat it while [Verdict#needsConfirmation].
+  public void quorumConfirmed() {
+    health.quorumConfirmed();
   }
 
   /// A peer's health report arrived at this time, on the clock of the [Readings].

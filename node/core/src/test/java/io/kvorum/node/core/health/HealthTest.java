@@ -228,19 +228,19 @@ final class HealthTest {
   }
 
   @Test
-  void witness_countsOnlyForAMemberThatIsCutOff_andNotForLong() {
+  void confirmation_countsOnlyForAMemberThatIsCutOff_andNotForLong() {
     passSecond();
-    third.health.witnessed();
+    third.health.quorumConfirmed();
     running.retainAll(List.of(third));
     assertStaysHealthy(third);
-    assertThat(third.verdict.wantsWitness()).isTrue();
-    third.health.witnessed();
+    assertThat(third.verdict.needsConfirmation()).isTrue();
+    third.health.quorumConfirmed();
     assertThat(secondsUntil(third, Step.DRAIN)).as("its probes have waited").isEqualTo(3);
     assertThat(secondsUntil(third, Step.HEALTHY)).isEqualTo(7);
   }
 
   @Test
-  void slowElection_needsNoWitness() {
+  void slowElection_needsNoConfirmation() {
     passSecond();
     running.remove(leader);
     for (int i = 0; i < 10; i++) {

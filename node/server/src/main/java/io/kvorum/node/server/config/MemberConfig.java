@@ -26,7 +26,7 @@ import java.util.Optional;
 /// @param versions the versions that it publishes
 /// @param auth how users are authenticated
 /// @param audit what the audit log records
-/// @param witnessTls how it dials the other members' client URLs
+/// @param quorumProbeTls how it dials the other members' client URLs
 public record MemberConfig(
     Identity identity,
     BootstrapMode bootstrapMode,
@@ -40,7 +40,7 @@ public record MemberConfig(
     Versions versions,
     AuthSettings auth,
     AuditLevel audit,
-    Optional<PeerTls> witnessTls) {
+    Optional<PeerTls> quorumProbeTls) {
 
   public MemberConfig {
     advertiseClientUrls = List.copyOf(advertiseClientUrls);

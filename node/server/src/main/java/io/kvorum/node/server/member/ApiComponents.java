@@ -13,7 +13,7 @@ import io.kvorum.node.server.api.PreconditionInterceptor;
 import io.kvorum.node.server.api.ResponseAccounting;
 import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.api.auth.LoginForwarding;
-import io.kvorum.node.server.api.auth.OperatorWitness;
+import io.kvorum.node.server.api.auth.OperatorConfirmation;
 import io.kvorum.node.server.api.auth.TenancyService;
 import io.kvorum.node.server.api.export.ArchiveService;
 import io.kvorum.node.server.api.lease.LeaseService;
@@ -133,11 +133,11 @@ final class ApiComponents {
                         new Defragmentation(
                             () -> storage.stateHolder.current().store().defragment(),
                             backend.counters())),
-                    new OperatorWitness(
+                    new OperatorConfirmation(
                         raft.clusterId(),
                         storage.views::accounts,
                         config.auth().hasAdminPort(),
-                        () -> local.raftStage.post(Replica::witnessed)),
+                        () -> local.raftStage.post(Replica::quorumConfirmed)),
                     new StatusTrailers(
                         Version.product(),
                         backend,

@@ -27,7 +27,7 @@ final class HealthEscalation {
   void follow(Verdict verdict) {
     Verdict before = local.backend.verdict();
     local.backend.publish(verdict);
-    peers.network.seekWitnesses(verdict.wantsWitness());
+    peers.network.setProbingQuorum(verdict.needsConfirmation());
     peers.leases.setRenewing(!verdict.stuck());
     if (verdict.stuck() && !before.stuck()) {
       Protection.LEASES_NOT_RENEWED.record("all", "this member is stuck, and renews no leases");

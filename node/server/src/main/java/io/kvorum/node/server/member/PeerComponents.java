@@ -92,7 +92,7 @@ final class PeerComponents {
     leaderSearch =
         new LeaderSearch(
             network.leaderClient()::confirmLeader,
-            () -> local.raftStage.post(Replica::witnessed),
+            () -> local.raftStage.post(Replica::quorumConfirmed),
             local.streams::endLeaderless);
     leases =
         new LeaseRequests(

@@ -107,7 +107,7 @@ public final class RunningMember implements Member {
   /// Ends the streams that require a leader after three election timeouts without one. Counts
   /// heartbeats that are more than a tick late, as etcd does. Drives the search for a leader.
   private final class LeaderWatch {
-    /// The leader that is found is a witness, whose word must not run out between two questions.
+    /// Finding the leader confirms the quorum. That must not expire between two searches.
     private static final long SEARCH_MILLIS = 500;
 
     private int leaderlessTicks;
@@ -128,7 +128,7 @@ public final class RunningMember implements Member {
       if (leaderlessTicks == 3 * config.timing().electionTicks()) {
         local.streams.endLeaderless();
       }
-      if (leaderlessTicks == 0 || !local.backend.verdict().wantsWitness()) {
+      if (leaderlessTicks == 0 || !local.backend.verdict().needsConfirmation()) {
         peers.leaderSearch.end();
       } else if (leaderlessTicks % Math.ceilDiv(SEARCH_MILLIS, config.timing().tickMillis()) == 0) {
         var voters = local.raft.cluster().membership().voters();

@@ -19,14 +19,14 @@ public final class NodeTls {
   private final @Nullable ServerTls clients;
   private final @Nullable ServerTls admin;
   private final Optional<PeerTls> peers;
-  private final PeerTls witnesses;
+  private final PeerTls quorumProbes;
 
   private NodeTls(
       @Nullable ServerTls clients,
       @Nullable ServerTls admin,
       Optional<PeerTls> peers,
-      PeerTls witnesses) {
-    this.witnesses = witnesses;
+      PeerTls quorumProbes) {
+    this.quorumProbes = quorumProbes;
     this.clients = clients;
     this.admin = admin;
     this.peers = peers;
@@ -115,8 +115,8 @@ public final class NodeTls {
   }
 
   /// Returns the TLS for calls to the other members' client ports.
-  public PeerTls witnesses() {
-    return witnesses;
+  public PeerTls quorumProbes() {
+    return quorumProbes;
   }
 
   private static PeerTls onDemand(TlsFiles files) {

@@ -9,7 +9,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.server.status.LocalStatus;
 
-/// gRPC's health service on the client port. It also answers a peer's [WitnessSearch], with no more
+/// gRPC's health service on the client port. It also answers a peer's [QuorumProbe], with no more
 /// than `/readyz` tells anybody.
 public final class HealthService extends HealthGrpc.HealthImplBase {
   private final HealthGrpc.AsyncService standard =

@@ -11,17 +11,17 @@ import java.util.function.Function;
 /// is blocked. Its clients can then keep their leases. It runs on the Raft loop.
 public final class LeaderSearch {
   private final Function<MemberId, CompletableFuture<?>> confirm;
-  private final Runnable witnessed;
+  private final Runnable quorumConfirmed;
   private final Runnable onLost;
   private final Set<MemberId> asked = new HashSet<>();
   private volatile MemberId found = MemberId.NONE;
 
   /// @param confirm succeeds if a member leads
-  /// @param witnessed runs at each success, which shows that the others serve
+  /// @param quorumConfirmed runs at each success, which shows that the others serve
   public LeaderSearch(
-      Function<MemberId, CompletableFuture<?>> confirm, Runnable witnessed, Runnable onLost) {
+      Function<MemberId, CompletableFuture<?>> confirm, Runnable quorumConfirmed, Runnable onLost) {
     this.confirm = confirm;
-    this.witnessed = witnessed;
+    this.quorumConfirmed = quorumConfirmed;
     this.onLost = onLost;
   }
 
@@ -37,7 +37,7 @@ public final class LeaderSearch {
   private void answered(MemberId peer, boolean leads) {
     if (asked.remove(peer) && leads) {
       found = peer;
-      witnessed.run();
+      quorumConfirmed.run();
     } else if (!leads && found.equals(peer)) {
       found = MemberId.NONE;
       onLost.run();

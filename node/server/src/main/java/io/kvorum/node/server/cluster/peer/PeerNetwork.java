@@ -40,8 +40,8 @@ public final class PeerNetwork {
   final LeaderClient tokenClient;
 
   private final Hooks hooks;
-  private final Supplier<WitnessSearch> newSearch;
-  private @Nullable WitnessSearch search;
+  private final Supplier<QuorumProbe> newProbe;
+  private @Nullable QuorumProbe probe;
   private @Nullable PeerService service;
 
   /// Hooks of the network into the member.
@@ -70,9 +70,9 @@ public final class PeerNetwork {
     List<String> urls = config.peers().advertiseUrls().stream().map(URI::toString).toList();
     var self = new Self(identity.clusterId(), new MemberId(identity.memberId()), urls);
     channels = new PeerChannels(port.loops(), raftStage.loop(), config.peers().tls());
-    var toClientPorts = new PeerChannels(port.loops(), raftStage.loop(), config.witnessTls());
-    newSearch =
-        () -> new WitnessSearch(toClientPorts, raft, () -> raftStage.post(Replica::witnessed));
+    var toClientPorts = new PeerChannels(port.loops(), raftStage.loop(), config.quorumProbeTls());
+    newProbe =
+        () -> new QuorumProbe(toClientPorts, raft, () -> raftStage.post(Replica::quorumConfirmed));
     transport =
         new PeerTransport(
             self, raftStage, channels, counters, disks, hooks.onRemoved(), hooks.snapshotReaders());
@@ -82,13 +82,13 @@ public final class PeerNetwork {
         new LeaderClient(raftStage, transport, channels, config.timing().requestTimeoutMillis());
   }
 
-  /// Begins or ends a [WitnessSearch].
-  public synchronized void seekWitnesses(boolean wanted) {
-    if (wanted && search == null) {
-      search = newSearch.get();
-    } else if (!wanted && search != null) {
-      search.close();
-      search = null;
+  /// Begins or ends a [QuorumProbe].
+  public synchronized void setProbingQuorum(boolean wanted) {
+    if (wanted && probe == null) {
+      probe = newProbe.get();
+    } else if (!wanted && probe != null) {
+      probe.close();
+      probe = null;
     }
   }
 
@@ -173,7 +173,7 @@ public final class PeerNetwork {
   public record SnapshotLine(io.grpc.ManagedChannel channel, io.grpc.Metadata headers) {}
 
   public void close() {
-    seekWitnesses(false);
+    setProbingQuorum(false);
     raftStage
         .loop()
         .execute(() -> {

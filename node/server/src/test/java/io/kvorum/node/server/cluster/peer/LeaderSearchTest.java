@@ -13,14 +13,14 @@ final class LeaderSearchTest {
 
   private final ArrayDeque<CompletableFuture<Boolean>> questions = new ArrayDeque<>();
   private int losses;
-  private int witnesses;
+  private int confirmations;
   private final LeaderSearch search =
       new LeaderSearch(
           _ -> {
             questions.add(new CompletableFuture<>());
             return questions.getLast();
           },
-          () -> witnesses++,
+          () -> confirmations++,
           () -> losses++);
 
   @Test
@@ -36,7 +36,7 @@ final class LeaderSearchTest {
     assertThat(questions).isEmpty();
     assertThat(search.found()).isEqualTo(MemberId.NONE);
     assertThat(losses).isOne();
-    assertThat(witnesses).isOne();
+    assertThat(confirmations).isOne();
   }
 
   @Test
@@ -45,6 +45,6 @@ final class LeaderSearchTest {
     search.end();
     questions.remove().complete(true);
     assertThat(search.found()).isEqualTo(MemberId.NONE);
-    assertThat(witnesses).isZero();
+    assertThat(confirmations).isZero();
   }
 }

@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
 
 /// Asks the other voters on their client URLs whether they serve, until it is closed. That tells a
 /// member that hears no peer whether it is cut off or the quorum is lost.
-final class WitnessSearch implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(WitnessSearch.class);
+final class QuorumProbe implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(QuorumProbe.class);
 
   /// A question outlasts an election among the others.
   private static final long ANSWER_MILLIS = 5_000;
@@ -23,13 +23,13 @@ final class WitnessSearch implements AutoCloseable {
 
   private final PeerChannels channels;
   private final long clusterId;
-  private final Runnable witnessed;
+  private final Runnable quorumConfirmed;
   private volatile boolean closed;
 
-  WitnessSearch(PeerChannels channels, RaftStatus raft, Runnable witnessed) {
+  QuorumProbe(PeerChannels channels, RaftStatus raft, Runnable quorumConfirmed) {
     this.channels = channels;
     this.clusterId = raft.clusterId();
-    this.witnessed = witnessed;
+    this.quorumConfirmed = quorumConfirmed;
     raft.cluster().voters().stream()
         .filter(voter -> voter.id().value() != raft.memberId())
         .flatMap(voter -> voter.attributes().clientUrls().stream())
@@ -49,7 +49,7 @@ final class WitnessSearch implements AutoCloseable {
     }
     while (!closed) {
       if (serves(channel) && !closed) {
-        witnessed.run();
+        quorumConfirmed.run();
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
     }

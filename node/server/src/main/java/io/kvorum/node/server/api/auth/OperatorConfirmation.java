@@ -9,12 +9,13 @@ import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.server.api.ClientIdentity;
 import java.util.function.Supplier;
 
-/// Takes the operator's word that the other members serve, from the header `kvorum-witness`.
+/// Accepts the operator's confirmation that the other members serve, from the header
+/// `kvorum-witness`.
 ///
 /// That needs a peer's certificate on the admin port. A member without that port believes whoever
 /// may remove members. The header of any other caller is ignored.
-public record OperatorWitness(
-    long clusterId, Supplier<Accounts> accounts, boolean hasAdminPort, Runnable witnessed)
+public record OperatorConfirmation(
+    long clusterId, Supplier<Accounts> accounts, boolean hasAdminPort, Runnable quorumConfirmed)
     implements ServerInterceptor {
   private static final Metadata.Key<String> CLUSTER_ID =
       Metadata.Key.of("kvorum-witness", Metadata.ASCII_STRING_MARSHALLER);
@@ -23,7 +24,7 @@ public record OperatorWitness(
   public <Q, S> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
     if (Long.toHexString(clusterId).equals(headers.get(CLUSTER_ID)) && isTrusted(call)) {
-      witnessed.run();
+      quorumConfirmed.run();
     }
     return next.startCall(call, headers);
   }
