@@ -44,7 +44,7 @@ final class CutOverRules {
   private static final Duration AGENT_LIMIT = Duration.ofMinutes(2);
 
   /// What one operation reports, and its step if it has one.
-  private record Verdict(Progress progress, @Nullable Step step) {}
+  private record Outcome(Progress progress, @Nullable Step step) {}
 
   private final Situation s;
   private final CutOver cutOver;
@@ -65,7 +65,7 @@ final class CutOverRules {
             s.standby().cutOvers().stream()
                 .filter(each -> each.owns(record))
                 .findFirst()
-                .map(each -> Stream.ofNullable(new CutOverRules(s, each).verdict().step()))
+                .map(each -> Stream.ofNullable(new CutOverRules(s, each).outcome().step()))
                 .orElseGet(() -> rollBack(s, "its StoreOperation was deleted")));
   }
 
@@ -75,11 +75,11 @@ final class CutOverRules {
     var statuses = new ArrayList<Step>();
     var steps = new ArrayList<Step>();
     for (CutOver each : s.standby().cutOvers()) {
-      Verdict verdict = new CutOverRules(s, each).verdict();
-      if (!verdict.progress().equals(each.request().progress())) {
-        statuses.add(new Step.UpdateOperationStatus(each.request(), verdict.progress()));
-      } else if (verdict.step() != null) {
-        steps.add(verdict.step());
+      Outcome outcome = new CutOverRules(s, each).outcome();
+      if (!outcome.progress().equals(each.request().progress())) {
+        statuses.add(new Step.UpdateOperationStatus(each.request(), outcome.progress()));
+      } else if (outcome.step() != null) {
+        steps.add(outcome.step());
       }
     }
     return statuses.isEmpty() ? steps.stream() : statuses.stream();
@@ -96,7 +96,7 @@ final class CutOverRules {
                 "the cut-over is rolled back: " + why));
   }
 
-  private Verdict verdict() {
+  private Outcome outcome() {
     Seen seen = s.standby().seen();
     if (seen == null) {
       return withoutRecord();
@@ -123,7 +123,7 @@ final class CutOverRules {
     };
   }
 
-  private Verdict withoutRecord() {
+  private Outcome withoutRecord() {
     if (cutOver.request().runs()) {
       return waiting(
           "the standby's record cannot be read; a fence stays until the cluster has a quorum again");
@@ -173,7 +173,7 @@ final class CutOverRules {
             s.importStage() == ImportStage.STANDBY && !s.standby().imports() && !needsNoAgent());
   }
 
-  private Verdict admit(StandbyState state, Next next) {
+  private Outcome admit(StandbyState state, Next next) {
     StandbyRecord record = state.getRecord();
     Optional<Finding> interruption = interruption();
     if (interruption.isPresent()) {
@@ -209,7 +209,7 @@ final class CutOverRules {
   }
 
   /// A stopped StatefulSet ends DRAINING, but only its replicas show that it has all members.
-  private Optional<Verdict> uncounted(StandbyRecord record, Source source) {
+  private Optional<Outcome> uncounted(StandbyRecord record, Source source) {
     Step.RedirectClients redirect = source.redirect();
     return record.getPhase() == Phase.DRAINING
             && !cutOver.request().runs()
@@ -222,7 +222,7 @@ final class CutOverRules {
         : Optional.empty();
   }
 
-  private Optional<Verdict> rejected(Source source) {
+  private Optional<Outcome> rejected(Source source) {
     return rejection(source).map(why -> failed(Reason.REQUEST_REJECTED, why));
   }
 
@@ -241,7 +241,7 @@ final class CutOverRules {
         .map(all -> "the preflight check has failed. " + String.join(" ", all));
   }
 
-  private Optional<Verdict> awaitAgents() {
+  private Optional<Outcome> awaitAgents() {
     if (needsNoAgent() || agents().size() >= (cutOver.fences() ? AgentPodRules.AGENTS : 1)) {
       return Optional.empty();
     }
@@ -261,7 +261,7 @@ final class CutOverRules {
 
   /// With a voter down, one more loss would leave the source fenced. So would a deletion without
   /// the finalizer and the recorded stage. Nobody expects a fence in a later maintenance window.
-  private Optional<Verdict> awaitMembers() {
+  private Optional<Outcome> awaitMembers() {
     if (cutOver.fences() && hasOutdatedPod()) {
       return Optional.of(
           MaintenanceWindow.isOpen(s.desired().maintenanceWindows(), s.observed().now())
@@ -290,18 +290,18 @@ final class CutOverRules {
         .anyMatch(each -> each.pod() instanceof PodState.Present pod && s.isOutdated(each, pod));
   }
 
-  private Verdict begin(Source source, String message, @Nullable Step step) {
+  private Outcome begin(Source source, String message, @Nullable Step step) {
     var warnings = new ArrayList<>(source.preflight().warnings());
     if (hasOutdatedPod()) {
       warnings.add(
           "Members run with an earlier spec, whose TLS, limits and authentication are not checked; see the cluster's status.");
     }
-    return new Verdict(
+    return new Outcome(
         new Progress(OperationRequest.Phase.RUNNING, Reason.RUNNING, message, "", "", warnings),
         step);
   }
 
-  private Verdict open(Step.UpdateStandby update, Source source) {
+  private Outcome open(Step.UpdateStandby update, Source source) {
     boolean isLate =
         cutOver.fences() && sinceFence(s, update.record()).compareTo(cutOver.maxPause()) > 0;
     return running(
@@ -315,13 +315,13 @@ final class CutOverRules {
             .orElseGet(() -> new Step.OpenStandby(update, source.redirect())));
   }
 
-  private Verdict finish(StandbyState state, Source source) {
+  private Outcome finish(StandbyState state, Source source) {
     StandbyRecord record = state.getRecord();
     Step redirect = source.redirect();
     if (redirect != null) {
       return s.objection(redirect)
           .map(why ->
-              new Verdict(
+              new Outcome(
                   progress(
                       OperationRequest.Phase.RUNNING,
                       Reason.REQUEST_REJECTED,
@@ -342,7 +342,7 @@ final class CutOverRules {
           new Step.UpdateStandby(
               state, CoordinatorRules.sourceStopped(record), "the source has stopped"));
     }
-    return new Verdict(
+    return new Outcome(
         progress(
             OperationRequest.Phase.SUCCEEDED,
             Reason.SUCCEEDED,
@@ -365,7 +365,7 @@ final class CutOverRules {
     return Duration.between(Instant.ofEpochMilli(record.getFencedUnixMillis()), s.observed().now());
   }
 
-  private Verdict withSource(Function<Source, Verdict> rule) {
+  private Outcome withSource(Function<Source, Outcome> rule) {
     return switch (cutOver.source()) {
       case ReadResult.Known<Source>(Source source) -> rule.apply(source);
       case ReadResult.Unknown<Source>(String why) ->
@@ -373,20 +373,20 @@ final class CutOverRules {
     };
   }
 
-  private Verdict running(Step step) {
-    return new Verdict(
+  private Outcome running(Step step) {
+    return new Outcome(
         progress(OperationRequest.Phase.RUNNING, Reason.RUNNING, step.reason()), step);
   }
 
-  private Verdict waiting(String message) {
-    return new Verdict(
+  private Outcome waiting(String message) {
+    return new Outcome(
         cutOver.request().runs()
             ? progress(OperationRequest.Phase.RUNNING, Reason.RUNNING, message)
             : progress(OperationRequest.Phase.WAITING, Reason.QUEUED, message),
         null);
   }
 
-  private Verdict failed(Next.Failed failed, StandbyRecord record) {
+  private Outcome failed(Next.Failed failed, StandbyRecord record) {
     Reason reason =
         switch (failed.failure()) {
           case NOT_A_STANDBY -> Reason.REQUEST_REJECTED;
@@ -398,8 +398,8 @@ final class CutOverRules {
     return failed(reason, failed.message());
   }
 
-  private Verdict failed(Reason reason, String message) {
-    return new Verdict(progress(OperationRequest.Phase.FAILED, reason, message), null);
+  private Outcome failed(Reason reason, String message) {
+    return new Outcome(progress(OperationRequest.Phase.FAILED, reason, message), null);
   }
 
   private Progress progress(OperationRequest.Phase phase, Reason reason, String message) {

@@ -54,7 +54,7 @@ public final class UserRules {
   private final @Nullable TenantLimits tenant;
 
   /// @param fault why the grant differs from the spec
-  record Verdict(Grant grant, @Nullable Finding fault) {}
+  record Evaluation(Grant grant, @Nullable Finding fault) {}
 
   public UserRules(ObservedAccounts seen, StoreUser user) {
     this.seen = seen;
@@ -136,10 +136,10 @@ public final class UserRules {
     if (obstacle.isPresent()) {
       return revokeDespiteObstacle(now).orElse(new AccountStep.Report(obstacle.get(), false));
     }
-    Verdict verdict = evaluate();
-    return next(verdict, credentials, now)
+    Evaluation evaluation = evaluate();
+    return next(evaluation, credentials, now)
         .orAtLeast(
-            () -> store.isManaged(name) ? AccountRules.narrow(store, verdict.grant()) : List.of());
+            () -> store.isManaged(name) ? AccountRules.narrow(store, evaluation.grant()) : List.of());
   }
 
   /// A tenant's new prefix may wait long for room in the store. Its users' revocations do not.
@@ -152,8 +152,8 @@ public final class UserRules {
     return AccountRules.update(changes, name + " has more access than it declares");
   }
 
-  private AccountStep next(Verdict verdict, ObservedCredentials credentials, Instant now) {
-    Finding rejection = rejection(verdict).orElse(null);
+  private AccountStep next(Evaluation evaluation, ObservedCredentials credentials, Instant now) {
+    Finding rejection = rejection(evaluation).orElse(null);
     ObservedCredentials.Usable usable = credentials.usable();
     List<AccountRules.Change> overdue = overdue(now);
     if (!overdue.isEmpty() && (usable == null || rejection != null || !usable.saved())) {
@@ -161,7 +161,7 @@ public final class UserRules {
     }
     if (usable == null || rejection != null) {
       return withoutCredentials(
-          verdict.grant(),
+          evaluation.grant(),
           rejection != null ? rejection : Objects.requireNonNull(credentials.fault()));
     }
     boolean hasEnded =
@@ -179,20 +179,20 @@ public final class UserRules {
     wanted.add(usable);
     Finding fault =
         Optional.ofNullable(credentials.fault())
-            .or(() -> Optional.ofNullable(verdict.fault()))
+            .or(() -> Optional.ofNullable(evaluation.fault()))
             .or(() -> seen.closed() ? awaitCluster() : Optional.empty())
             .orElse(null);
     List<String> kept = wanted.stream().map(ObservedCredentials.Usable::username).toList();
     // Revoking comes first, so that a Secret that cannot be written does not prevent it.
     return AccountRules.update(
-            AccountRules.retire(store, verdict.grant(), kept, endsOthers),
+            AccountRules.retire(store, evaluation.grant(), kept, endsOthers),
             "earlier credentials of " + name + " end")
         .or(() -> AccountRules.update(otherCertificates(), "certificates of " + name + " end"))
-        .or(() -> AccountRules.takeOver(store, verdict.grant(), wanted))
+        .or(() -> AccountRules.takeOver(store, evaluation.grant(), wanted))
         .or(() -> AccountRules.update(ownCertificates(), name + " gets certificates"))
         .or(() ->
             wanted.stream()
-                .flatMap(each -> AccountRules.provide(store, verdict.grant(), each).stream())
+                .flatMap(each -> AccountRules.provide(store, evaluation.grant(), each).stream())
                 .findFirst())
         .orElse(new AccountStep.Report(fault, true));
   }
@@ -340,7 +340,7 @@ public final class UserRules {
   }
 
   /// Why the user gets no new credentials.
-  private Optional<Finding> rejection(Verdict verdict) {
+  private Optional<Finding> rejection(Evaluation evaluation) {
     if (user.getSpec().credentials().type() == StoreUserSpec.CredentialType.CERTIFICATE) {
       if (!seen.settings().asksForCertificates(Plane.CLIENT)) {
         return because(
@@ -356,7 +356,7 @@ public final class UserRules {
       }
     }
     // An adoption would leave the user's clients only the valid permissions.
-    return Optional.ofNullable(verdict.fault())
+    return Optional.ofNullable(evaluation.fault())
         .filter(_ -> !store.isManaged(name))
         .filter(why -> why.equals(TOO_MANY) || !store.family(name).isEmpty());
   }
@@ -373,7 +373,7 @@ public final class UserRules {
 
   /// While a permission is invalid, the user keeps those that it has, so that a mistake stops no
   /// application. Restored ones may have been revoked, and are not kept.
-  Verdict evaluate() {
+  Evaluation evaluate() {
     StoreUserSpec spec = user.getSpec();
     var granted = new LinkedHashMap<Permission, Permission>();
     List<StoreUserSpec.KeyPermission> asked =
@@ -418,7 +418,7 @@ public final class UserRules {
     }
     String owner = user.getMetadata().getUid();
     if (tenant == null) {
-      return new Verdict(
+      return new Evaluation(
           new Grant(name, owner, spec.root(), List.copyOf(granted.values()), null), fault);
     }
     if (fault == null && (spec.root() || spec.username() != null)) {
@@ -427,7 +427,7 @@ public final class UserRules {
               Reason.INVALID_USER,
               "spec.root and spec.username are ignored outside the cluster's namespace");
     }
-    return new Verdict(
+    return new Evaluation(
         new Grant(
             name, owner, false, List.copyOf(granted.values()), Grant.tenantRole(namespace, tenant)),
         fault);

@@ -44,7 +44,7 @@ final class Detached {
     long shown = 0;
     while (System.nanoTime() < end) {
       boolean ended = child.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS);
-      // The file is empty for a moment before the verdict is written.
+      // The file is empty for a moment before the result is written.
       boolean done = Files.exists(ready) && Files.size(ready) > 0;
       shown = show(log, shown, out);
       if (done) {

@@ -117,9 +117,9 @@ final class ConformanceIT {
   @ParameterizedTest
   @MethodSource("keptSequences")
   void sequenceThatOnceFailed(Path file) throws IOException {
-    SequenceChecker.Verdict verdict = check(SequenceStep.parseAll(Files.readString(file)), kvorum);
-    assertThat(verdict.unexplained()).isEmpty();
-    assertThat(verdict.unanswered()).as("steps that etcd did not answer").isEmpty();
+    SequenceChecker.Findings findings = check(SequenceStep.parseAll(Files.readString(file)), kvorum);
+    assertThat(findings.unexplained()).isEmpty();
+    assertThat(findings.unanswered()).as("steps that etcd did not answer").isEmpty();
   }
 
   @Test
@@ -128,9 +128,9 @@ final class ConformanceIT {
     Seeds.forEach(
         SEEDS,
         random -> {
-          SequenceChecker.Verdict verdict = requireSame(new Generator(random).sequence(), kvorum);
-          verdict.agreed().forEach(coverage::add);
-          counts.add(verdict);
+          SequenceChecker.Findings findings = requireSame(new Generator(random).sequence(), kvorum);
+          findings.agreed().forEach(coverage::add);
+          counts.add(findings);
         });
     if (Long.getLong("seed") == null) {
       Files.writeString(COVERAGE, coverage.toString());
@@ -156,15 +156,15 @@ final class ConformanceIT {
     }
   }
 
-  private static SequenceChecker.Verdict requireSame(List<SequenceStep> steps, Contestant ours) {
-    SequenceChecker.Verdict verdict = check(steps, ours);
-    if (!verdict.unexplained().isEmpty()) {
-      report(verdict.unexplained(), shrunk(steps, ours), ours);
+  private static SequenceChecker.Findings requireSame(List<SequenceStep> steps, Contestant ours) {
+    SequenceChecker.Findings findings = check(steps, ours);
+    if (!findings.unexplained().isEmpty()) {
+      report(findings.unexplained(), shrunk(steps, ours), ours);
     }
-    return verdict;
+    return findings;
   }
 
-  private static SequenceChecker.Verdict check(List<SequenceStep> steps, Contestant ours) {
+  private static SequenceChecker.Findings check(List<SequenceStep> steps, Contestant ours) {
     return new SequenceChecker(known, ConformanceIT::runOnEtcd, ours::runAndSurvive).check(steps);
   }
 

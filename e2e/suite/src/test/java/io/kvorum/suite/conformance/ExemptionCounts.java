@@ -18,11 +18,11 @@ final class ExemptionCounts {
   private int excused;
   private int unanswered;
 
-  void add(SequenceChecker.Verdict verdict) {
-    agreed += verdict.agreed().size();
-    excused += verdict.excused().size();
-    unanswered += verdict.unanswered().size();
-    verdict.excused().forEach(row -> byReason.merge(row.reason(), 1, Integer::sum));
+  void add(SequenceChecker.Findings findings) {
+    agreed += findings.agreed().size();
+    excused += findings.excused().size();
+    unanswered += findings.unanswered().size();
+    findings.excused().forEach(row -> byReason.merge(row.reason(), 1, Integer::sum));
   }
 
   /// One line for each limit that is exceeded.

@@ -24,13 +24,13 @@ final class SequenceChecker {
   /// @param excused for each step that a known difference explains, the row
   /// @param unanswered the steps at which etcd died or ran out of time
   /// @param unexplained the failures; the other lists are incomplete if there is one
-  record Verdict(
+  record Findings(
       List<SequenceStep> agreed,
       List<KnownDifferences.Row> excused,
       List<SequenceStep> unanswered,
       List<Difference> unexplained) {
 
-    private Verdict() {
+    private Findings() {
       this(new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
     }
   }
@@ -48,15 +48,15 @@ final class SequenceChecker {
     this.kvorum = kvorum;
   }
 
-  Verdict check(List<SequenceStep> sequence) {
-    var verdict = new Verdict();
+  Findings check(List<SequenceStep> sequence) {
+    var findings = new Findings();
     var steps = new ArrayList<>(sequence);
     while (true) {
       var run = new Run(List.copyOf(steps), kvorum.apply(steps), etcd.apply(steps));
-      OptionalInt leftOut = run.firstToLeaveOut(verdict);
+      OptionalInt leftOut = run.firstToLeaveOut(findings);
       if (leftOut.isEmpty()) {
-        run.compareAll(verdict);
-        return verdict;
+        run.compareAll(findings);
+        return findings;
       }
       steps.remove(leftOut.getAsInt());
       steps.replaceAll(SequenceChecker::withOtherPeerUrls);
@@ -91,11 +91,11 @@ final class SequenceChecker {
       this.theirs = theirs;
     }
 
-    /// Notes the step in the verdict. Finds none if an unexplained difference comes first.
-    OptionalInt firstToLeaveOut(Verdict verdict) {
+    /// Notes the step in the findings. Finds none if an unexplained difference comes first.
+    OptionalInt firstToLeaveOut(Findings findings) {
       for (int i = 0; i < steps.size(); i++) {
         if (theirs.answers().get(i).isMissing()) {
-          verdict.unanswered().add(steps.get(i));
+          findings.unanswered().add(steps.get(i));
           return OptionalInt.of(i);
         }
         Optional<Difference> difference = ofAnswers(i);
@@ -105,7 +105,7 @@ final class SequenceChecker {
             break;
           }
           if (ours.answers().get(i).isRejection() != theirs.answers().get(i).isRejection()) {
-            verdict.excused().add(excuse.get());
+            findings.excused().add(excuse.get());
             return OptionalInt.of(i);
           }
         }
@@ -114,11 +114,11 @@ final class SequenceChecker {
     }
 
     /// Events come last: they depend on all answers, and a server that stopped answering has none.
-    void compareAll(Verdict verdict) {
+    void compareAll(Findings findings) {
       for (int i = 0; i < steps.size(); i++) {
         Optional<Difference> difference = ofAnswers(i);
         if (difference.isPresent() && excuse(i, difference.get()).isEmpty()) {
-          verdict.unexplained().add(difference.get());
+          findings.unexplained().add(difference.get());
           return;
         }
       }
@@ -132,11 +132,11 @@ final class SequenceChecker {
           watches++;
         }
         if (differences.isEmpty()) {
-          verdict.agreed().add(steps.get(i));
+          findings.agreed().add(steps.get(i));
         }
         differences.forEach(each ->
             excuse(index, each)
-                .ifPresentOrElse(verdict.excused()::add, () -> verdict.unexplained().add(each)));
+                .ifPresentOrElse(findings.excused()::add, () -> findings.unexplained().add(each)));
       }
     }
 

@@ -69,7 +69,7 @@ final class SequenceCheckerTest {
     }
   }
 
-  private static SequenceChecker.Verdict check(Fake etcd, Fake kvorum, String... steps)
+  private static SequenceChecker.Findings check(Fake etcd, Fake kvorum, String... steps)
       throws IOException {
     return new SequenceChecker(KnownDifferences.read(), etcd::run, kvorum::run)
         .check(SequenceStep.parseAll(String.join("\n", steps)));
@@ -80,9 +80,9 @@ final class SequenceCheckerTest {
   }
 
   private static void assertExcused(Fake kvorum, String... steps) throws IOException {
-    SequenceChecker.Verdict verdict = check(HONEST, kvorum, steps);
-    assertThat(verdict.unexplained()).isEmpty();
-    assertThat(verdict.excused()).hasSize(1);
+    SequenceChecker.Findings findings = check(HONEST, kvorum, steps);
+    assertThat(findings.unexplained()).isEmpty();
+    assertThat(findings.excused()).hasSize(1);
   }
 
   @Test
@@ -129,10 +129,10 @@ final class SequenceCheckerTest {
   @Test
   void stepThatEtcdDoesNotAnswer_isCounted_andHidesNoOther() throws IOException {
     for (String silence : List.of(DIED, TIMED_OUT)) {
-      SequenceChecker.Verdict verdict =
+      SequenceChecker.Findings findings =
           check(Fake.rejecting(PUT, silence), Fake.rejecting(OTHER_PUT, DENIED), PUT, OTHER_PUT);
-      assertThat(verdict.unanswered()).containsExactly(SequenceStep.parse(PUT));
-      assertThat(verdict.unexplained()).hasSize(1);
+      assertThat(findings.unanswered()).containsExactly(SequenceStep.parse(PUT));
+      assertThat(findings.unexplained()).hasSize(1);
       assertCaught(Fake.rejecting(PUT, silence), WATCH, PUT, OTHER_PUT);
     }
   }

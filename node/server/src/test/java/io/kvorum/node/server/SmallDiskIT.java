@@ -296,7 +296,7 @@ final class SmallDiskIT {
   }
 
   private static boolean isOutOfRoom(LocalCluster.Node node) {
-    return node.status().verdict().degradation().orElse("").contains("disk");
+    return node.status().healthState().degradation().orElse("").contains("disk");
   }
 
   private static void awaitReserve(Volume volume, int mebibytes) {

@@ -1,6 +1,6 @@
 package io.kvorum.node.sim;
 
-import io.kvorum.node.core.health.Verdict.Step;
+import io.kvorum.node.core.health.HealthState.Step;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.sim.GrayFault.Rule;
@@ -69,7 +69,7 @@ final class GrayFailure {
   }
 
   private boolean isAnyStuck() {
-    return simulation.processes().stream().anyMatch(process -> process.verdict().stuck());
+    return simulation.processes().stream().anyMatch(process -> process.healthState().stuck());
   }
 
   private SimulatedMachine leader() {
@@ -175,7 +175,7 @@ final class GrayFailure {
       simulation.pass(1);
       for (SimulatedProcess process : simulation.processes()) {
         check(process);
-        if (process.verdict().needsConfirmation() && tick % 10 == 0) {
+        if (process.healthState().needsConfirmation() && tick % 10 == 0) {
           simulation.processes().forEach(peer -> probeQuorum(process, peer));
         }
       }
@@ -183,28 +183,28 @@ final class GrayFailure {
   }
 
   private void check(SimulatedProcess process) {
-    Step step = process.verdict().step();
+    Step step = process.healthState().step();
     Invariant.check(
-        !process.verdict().stuck() || (process.machine == victim && fault.makesStuck()),
+        !process.healthState().stuck() || (process.machine == victim && fault.makesStuck()),
         "a member that is slow, idle or no worse than its peers keeps renewing",
         fault);
     if (!fault.rule.drains()) {
       Step last = fault == GrayFault.SLOW_DISK ? Step.UNREADY : Step.TRANSFER_LEADERSHIP;
       Invariant.check(
-          last.isAtLeast(step), "a member that serves keeps its clients", process.verdict());
+          last.isAtLeast(step), "a member that serves keeps its clients", process.healthState());
     }
     if (fault.rule == Rule.STAYS_READY) {
       return;
     }
     if (process.machine != victim || fault.rule == Rule.NO_STEP) {
       Invariant.check(
-          step == Step.HEALTHY, "only a degraded minority takes a step", process.verdict());
+          step == Step.HEALTHY, "only a degraded minority takes a step", process.healthState());
       return;
     }
     boolean steady = lasts ? step.isAtLeast(reached) : reached.isAtLeast(step);
     // A leader that fails its followers' calls learns only as a follower that its own fail too.
     steady |= fault.rule.drains() && reached == Step.TRANSFER_LEADERSHIP;
-    Invariant.check(steady, "nothing flaps", process.verdict());
+    Invariant.check(steady, "nothing flaps", process.healthState());
     Invariant.check(step != Step.DRAIN || !process.isLeader(), "no degraded member leads", fault);
     reached = step;
   }

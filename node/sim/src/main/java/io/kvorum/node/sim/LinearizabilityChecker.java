@@ -25,7 +25,7 @@ final class LinearizabilityChecker {
   private static final int MAX_TRIALS = 60_000;
 
   /// The result of a search.
-  enum Verdict {
+  enum Result {
     EXPLAINED,
     UNEXPLAINED,
     /// The search was given up.
@@ -99,7 +99,7 @@ final class LinearizabilityChecker {
   }
 
   /// Checks all operations on one key.
-  static Verdict of(List<ClientOperation> operations) {
+  static Result of(List<ClientOperation> operations) {
     return new LinearizabilityChecker(relevant(operations)).search();
   }
 
@@ -131,21 +131,21 @@ final class LinearizabilityChecker {
     };
   }
 
-  private Verdict search() {
+  private Result search() {
     Event at = head.next;
     while (openEnds > 0) {
       if (tried.size() > MAX_TRIALS) {
-        return Verdict.UNDECIDED;
+        return Result.UNDECIDED;
       }
       if (at != null && !isEnd(at)) {
         at = mayTake(at) ? head.next : at.next;
       } else if (path.isEmpty()) {
-        return Verdict.UNEXPLAINED;
+        return Result.UNEXPLAINED;
       } else {
         at = giveBack();
       }
     }
-    return Verdict.EXPLAINED;
+    return Result.EXPLAINED;
   }
 
   private static boolean isEnd(Event event) {

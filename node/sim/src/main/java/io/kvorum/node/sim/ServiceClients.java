@@ -1,7 +1,7 @@
 package io.kvorum.node.sim;
 
 import io.kvorum.node.core.health.DrainAction;
-import io.kvorum.node.core.health.Verdict.Step;
+import io.kvorum.node.core.health.HealthState.Step;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.raft.MemberId;
 import java.util.ArrayList;
@@ -49,7 +49,7 @@ final class ServiceClients {
   void tick(Mode mode) {
     ticks++;
     for (SimulatedProcess process : simulation.processes()) {
-      if (!process.verdict().step().isAtLeast(Step.UNREADY) && !process.verdict().needsConfirmation()) {
+      if (!process.healthState().step().isAtLeast(Step.UNREADY) && !process.healthState().needsConfirmation()) {
         lastReady.put(process.machine.id, simulation.schedule.now());
       }
     }

@@ -4,7 +4,7 @@ import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.health.DrainAction;
 import io.kvorum.node.core.health.Readings;
 import io.kvorum.node.core.health.Report;
-import io.kvorum.node.core.health.Verdict;
+import io.kvorum.node.core.health.HealthState;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.codec.CommandCodec;
@@ -100,7 +100,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   private final TickGaps gaps;
   private long leadingTerm;
   private final long startedAt;
-  private Verdict verdict = Verdict.HEALTHY;
+  private HealthState healthState = HealthState.HEALTHY;
 
   /// A snapshot that another member reads from this one.
   private static final class Fetch {
@@ -241,8 +241,8 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
     return gaps.since(nanos());
   }
 
-  Verdict verdict() {
-    return verdict;
+  HealthState healthState() {
+    return healthState;
   }
 
   Log log() {
@@ -612,9 +612,9 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   }
 
   @Override
-  public void healthChanged(Verdict now) {
+  public void healthChanged(HealthState now) {
     simulation.timeline.add(machine.id, "finds itself", now);
-    verdict = now;
+    healthState = now;
   }
 
   @Override

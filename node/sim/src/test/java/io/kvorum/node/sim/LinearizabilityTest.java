@@ -2,7 +2,7 @@ package io.kvorum.node.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.sim.LinearizabilityChecker.Verdict;
+import io.kvorum.node.sim.LinearizabilityChecker.Result;
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,40 +16,40 @@ class LinearizabilityTest {
   @Test
   void answersInOrder_areExplained() {
     assertThat(LinearizabilityChecker.of(List.of(put(1, 1, 2), get(0, 3, 4))))
-        .isEqualTo(Verdict.UNEXPLAINED);
+        .isEqualTo(Result.UNEXPLAINED);
     assertThat(LinearizabilityChecker.of(List.of(put(1, 1, 2), get(1, 3, 4))))
-        .isEqualTo(Verdict.EXPLAINED);
+        .isEqualTo(Result.EXPLAINED);
   }
 
   @Test
   void overlappingOperations_mayComeInAnyOrder() {
     assertThat(LinearizabilityChecker.of(List.of(put(1, 1, 4), get(0, 2, 3))))
-        .isEqualTo(Verdict.EXPLAINED);
+        .isEqualTo(Result.EXPLAINED);
     assertThat(LinearizabilityChecker.of(List.of(put(1, 1, 6), get(1, 2, 3), get(0, 4, 5))))
         .as("what one has seen, a later one cannot miss")
-        .isEqualTo(Verdict.UNEXPLAINED);
+        .isEqualTo(Result.UNEXPLAINED);
   }
 
   @Test
   void writeOfUnknownFate_mayTakeEffectLateOrNever() {
     ClientOperation unknown = new ClientOperation(0, new ClientOperation.Request.Put(2), 1);
     assertThat(LinearizabilityChecker.of(List.of(unknown, get(0, 2, 3), get(2, 4, 5))))
-        .isEqualTo(Verdict.EXPLAINED);
+        .isEqualTo(Result.EXPLAINED);
     assertThat(LinearizabilityChecker.of(List.of(unknown, get(0, 2, 3), get(0, 4, 5))))
-        .isEqualTo(Verdict.EXPLAINED);
+        .isEqualTo(Result.EXPLAINED);
     assertThat(LinearizabilityChecker.of(List.of(unknown, get(2, 2, 3), get(0, 4, 5))))
-        .isEqualTo(Verdict.UNEXPLAINED);
+        .isEqualTo(Result.UNEXPLAINED);
   }
 
   @Test
   void compareAndSet_winsOnce() {
     assertThat(LinearizabilityChecker.of(List.of(swap(0, 1, DONE, 1, 4), swap(0, 2, DONE, 2, 3))))
-        .isEqualTo(Verdict.UNEXPLAINED);
+        .isEqualTo(Result.UNEXPLAINED);
     assertThat(
             LinearizabilityChecker.of(
                 List.of(
                     swap(0, 1, DONE, 1, 4), swap(0, 2, new ClientOperation.Result.Seen(1), 2, 3))))
-        .isEqualTo(Verdict.EXPLAINED);
+        .isEqualTo(Result.EXPLAINED);
   }
 
   /// Histories made by a real register are always explained.
@@ -59,7 +59,7 @@ class LinearizabilityTest {
         200,
         random -> {
           assertThat(LinearizabilityChecker.of(registersHistory(random)))
-              .isEqualTo(Verdict.EXPLAINED);
+              .isEqualTo(Result.EXPLAINED);
         });
   }
 

@@ -89,7 +89,7 @@ public final class Agent {
         state.failures.remove(action);
       }
     } catch (Divergence e) {
-      state.verdict =
+      state.finalProblem =
           new Finding(
               Problem.DIVERGED,
               "the source has another history: %s; import it again, or promote the standby"
@@ -187,12 +187,12 @@ public final class Agent {
     state.splitBrain = record.getFence() == old.getFence() ? state.splitBrain : null;
     // By hand, a new import may have the ID of the old one.
     if (next.getClusterId() != before.getClusterId() || next.getVersion() < before.getVersion()) {
-      state.verdict = null;
+      state.finalProblem = null;
       state.failures.remove(Action.APPEND);
     }
     // Another follower has gone on. What was compacted for this one does not matter any more.
     if (!state.isFollower() && next.getRevision() > before.getRevision()) {
-      state.verdict = null;
+      state.finalProblem = null;
     }
     if (!state.isFollower()) {
       setCopier(null);
@@ -344,7 +344,7 @@ public final class Agent {
     } else if (queue != null && queue.continues(revision)) {
       state.isWatching = true;
     } else if (KeyComparison.isCompacted(source(), revision)) {
-      // A new import replaces the standby, so all keys are checked before that verdict.
+      // A new import replaces the standby, so all keys are checked before it is asked for.
       if (copier().findsCommonOrigin(revision, state.resignedRevision == revision)) {
         lacksChanges(revision);
       }
@@ -361,7 +361,7 @@ public final class Agent {
       state.resignedRevision = revision;
       state.resignedAt = stores.now();
     } else {
-      state.verdict =
+      state.finalProblem =
           new Finding(
               Problem.SOURCE_COMPACTED,
               "the source has compacted revision %d, so it must be imported again"

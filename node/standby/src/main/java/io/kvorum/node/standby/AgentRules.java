@@ -92,7 +92,7 @@ final class AgentRules {
 
   /// Whether nothing more may be copied.
   static boolean isOver(AgentState s) {
-    return s.verdict != null
+    return s.finalProblem != null
         || Phases.isFinal(s.record().getProblem())
         || Phases.takesWrites(s.record());
   }
@@ -193,7 +193,7 @@ final class AgentRules {
       return (s.isFollower() ? next.clearFollower() : next).build();
     }
     boolean follows = s.isFollower() || takesOver(s, now);
-    if ((follows || s.verdict != null || s.hasSplitBrain()) && !Phases.isFinal(next.getProblem())) {
+    if ((follows || s.finalProblem != null || s.hasSplitBrain()) && !Phases.isFinal(next.getProblem())) {
       Finding finding = finding(s, now);
       next.setProblem(finding.problem()).setMessage(finding.message());
     }
@@ -346,7 +346,7 @@ final class AgentRules {
   private static Optional<String> obstacle(AgentState s, long now) {
     StandbyRecord record = s.record();
     Finding finding =
-        s.isFollower() || s.verdict != null
+        s.isFollower() || s.finalProblem != null
             ? finding(s, now)
             : new Finding(record.getProblem(), record.getMessage());
     // Before 3.6, etcd forgets the fence when another alarm ends.
@@ -386,8 +386,8 @@ final class AgentRules {
       return new Finding(Problem.SOURCE_UNFENCED, "split brain: " + s.splitBrain);
     }
     boolean isOpen = Phases.takesWrites(s.record());
-    if (s.verdict != null && !isOpen) {
-      return s.verdict;
+    if (s.finalProblem != null && !isOpen) {
+      return s.finalProblem;
     }
     for (Map.Entry<Action, Streak> failure : s.failures.entrySet()) {
       StoreFailure last = failure.getValue().last();

@@ -70,7 +70,7 @@ final class AgentState {
   long resignedRevision;
 
   /// A final problem that it has found.
-  @Nullable Finding verdict;
+  @Nullable Finding finalProblem;
 
   /// Null unless it has written itself into the record as the follower, since it has connected.
   /// That write raises the version, so no earlier request can take effect any more.

@@ -182,7 +182,7 @@ public final class CoordinatorRules {
     return new Next.Write(Phases.rollBack(seen.state().getRecord(), why), why);
   }
 
-  /// An old verdict proves nothing: the agents may be gone, and the source at work again.
+  /// An old report proves nothing: the agents may be gone, and the source at work again.
   private static Next open(Seen seen, CutOverRequest request) {
     if (!seen.isRecent(seen.phaseAfter())) {
       return rollBack(seen, "its coordinator was interrupted");

@@ -168,15 +168,15 @@ public record Archiver(
         .lastUpload()
         .flatMap(other::manifestOrDraft)
         .map(last -> epochs.compare(last, isByHand, () -> compareSnapshot(last)))
-        .equals(Optional.of(Lineage.Verdict.MATCHES));
+        .equals(Optional.of(Lineage.Relation.MATCHES));
   }
 
-  private Lineage.Verdict compareSnapshot(BackupManifest backup) {
+  private Lineage.Relation compareSnapshot(BackupManifest backup) {
     Path file = work.newPath("compared.db");
     store.saveSnapshot(file);
-    Lineage.Verdict verdict = FullFile.read(file, Optional.of(backup)).lineage();
+    Lineage.Relation relation = FullFile.read(file, Optional.of(backup)).lineage();
     WorkDirectory.remove(file);
-    return verdict;
+    return relation;
   }
 
   /// A full destination is pruned although the run fails. If retention waited for a success, a

@@ -124,7 +124,7 @@ record ChainWriter(
     // A broken chain holds writes too, and names tell of them without a manifest.
     if (revision < catalog.timeline().revision()
         || newest
-            .map(each -> epochs.compare(each, isByHand(), full::lineage) == Lineage.Verdict.FORKED)
+            .map(each -> epochs.compare(each, isByHand(), full::lineage) == Lineage.Relation.FORKED)
             .orElse(!isByHand() && catalog.lastUpload().isPresent())) {
       WorkDirectory.remove(file);
       throw new Forked();

@@ -54,15 +54,15 @@ public record EpochHistory(List<Start> epochs, long appliedIndex) {
   /// @param isByHand whether the timeline has no writer. A store that was restored with the same
   ///   cluster ID may go on there.
   /// @param marks compares a snapshot of the store with the backup's last changes
-  Lineage.Verdict compare(
-      BackupManifest backup, boolean isByHand, Supplier<Lineage.Verdict> marks) {
+  Lineage.Relation compare(
+      BackupManifest backup, boolean isByHand, Supplier<Lineage.Relation> marks) {
     return switch (continuity(backup.store().position())) {
-      case CONTINUES -> Lineage.Verdict.MATCHES;
-      case ENDED_EARLIER -> Lineage.Verdict.FORKED;
+      case CONTINUES -> Lineage.Relation.MATCHES;
+      case ENDED_EARLIER -> Lineage.Relation.FORKED;
       case UNKNOWN_EPOCH ->
-          isByHand && marks.get() == Lineage.Verdict.MATCHES
-              ? Lineage.Verdict.MATCHES
-              : Lineage.Verdict.FORKED;
+          isByHand && marks.get() == Lineage.Relation.MATCHES
+              ? Lineage.Relation.MATCHES
+              : Lineage.Relation.FORKED;
       case UNRECORDED -> marks.get();
     };
   }

@@ -19,7 +19,7 @@ import java.util.Optional;
 /// What one pass over a local full backup finds.
 ///
 /// @param lineage how the file relates to the backup that it was compared with
-record FullFile(BackupManifest.Contents contents, Lineage.Verdict lineage) {
+record FullFile(BackupManifest.Contents contents, Lineage.Relation lineage) {
 
   /// Reads a file, and compares it with an earlier backup if there is one.
   static FullFile read(Path path, Optional<BackupManifest> earlier) {
@@ -66,6 +66,6 @@ record FullFile(BackupManifest.Contents contents, Lineage.Verdict lineage) {
             state.authRevision().orElse(1L),
             state.accountsSha256(),
             last.marks()),
-        lineage.map(each -> each.verdict(compactRevision + 1)).orElse(Lineage.Verdict.UNKNOWN));
+        lineage.map(each -> each.relation(compactRevision + 1)).orElse(Lineage.Relation.UNKNOWN));
   }
 }

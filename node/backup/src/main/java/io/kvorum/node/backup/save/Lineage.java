@@ -14,7 +14,7 @@ import java.util.Set;
 final class Lineage {
 
   /// How a history relates to a backup.
-  enum Verdict {
+  enum Relation {
     /// The history has the backup's end, and nothing that differs.
     MATCHES,
     FORKED,
@@ -72,8 +72,8 @@ final class Lineage {
     return revision <= backup.revision();
   }
 
-  /// The verdict on a history that has all its changes from `completeFrom` on.
-  Verdict verdict(long completeFrom) {
+  /// How the history relates to the backup. It has all its changes from `completeFrom` on.
+  Relation relation(long completeFrom) {
     // A transaction may replace its own changes, so a compaction at it may leave only the last.
     boolean lacksChange =
         unseen.stream().anyMatch(mark -> LastChanges.revision(mark) > completeFrom)
@@ -82,7 +82,7 @@ final class Lineage {
                 .limit(1)
                 .anyMatch(unseen::contains);
     if (differs || lacksChange) {
-      return Verdict.FORKED;
+      return Relation.FORKED;
     }
     // A compaction spares the last change while its key is not written again.
     boolean hasLast =
@@ -92,6 +92,6 @@ final class Lineage {
     boolean hasAll = unseen.isEmpty() && completeFrom <= backup.compactRevision() + 1;
     // etcd may have compacted the backup's last deletion. No change can be compared with that.
     boolean endsAlike = !hasChangeAtEnd && (completeFrom <= backup.revision() || hasAll);
-    return hasLast || endsAlike ? Verdict.MATCHES : Verdict.UNKNOWN;
+    return hasLast || endsAlike ? Relation.MATCHES : Relation.UNKNOWN;
   }
 }

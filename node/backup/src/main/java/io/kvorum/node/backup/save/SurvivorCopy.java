@@ -40,7 +40,7 @@ public final class SurvivorCopy {
     long chain =
         newest
             .filter(manifest ->
-                data.epochs().compare(manifest, false, full::lineage) == Lineage.Verdict.MATCHES)
+                data.epochs().compare(manifest, false, full::lineage) == Lineage.Relation.MATCHES)
             .map(manifest -> manifest.backup().chain())
             .orElse(BackupName.NO_CHAIN);
     var origin =

@@ -1,6 +1,6 @@
 package io.kvorum.node.core.health;
 
-import io.kvorum.node.core.health.Verdict.Step;
+import io.kvorum.node.core.health.HealthState.Step;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -151,9 +151,9 @@ final class Escalation {
     return millis << Math.min(times, MAX_DOUBLINGS);
   }
 
-  Verdict verdict() {
+  HealthState healthState() {
     boolean stuck = drain != null && drain.standstillMillis >= STUCK_MILLIS;
-    return new Verdict(step(), evidence(), needsConfirmation, stuck);
+    return new HealthState(step(), evidence(), needsConfirmation, stuck);
   }
 
   Step step() {

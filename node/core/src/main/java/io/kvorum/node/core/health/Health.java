@@ -1,6 +1,6 @@
 package io.kvorum.node.core.health;
 
-import io.kvorum.node.core.health.Verdict.Step;
+import io.kvorum.node.core.health.HealthState.Step;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
 import java.util.ArrayList;
@@ -93,7 +93,7 @@ public final class Health {
   /// @param degraded the members that should not lead
   /// @param probeBytes the size of a probe to propose. [#probeEnded] takes its result
   public record Outcome(
-      Verdict verdict,
+      HealthState healthState,
       List<DrainAction> actions,
       List<MemberId> degraded,
       Map<MemberId, Report> reports,
@@ -140,7 +140,7 @@ public final class Health {
     assess(assessed);
     List<DrainAction> actions = escalation.act(progressed);
     return new Outcome(
-        escalation.verdict(),
+        escalation.healthState(),
         actions,
         degradedMembers(),
         isVoter && endsPeriod ? reports(assessed) : Map.of(),

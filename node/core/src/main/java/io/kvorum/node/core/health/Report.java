@@ -11,7 +11,7 @@ package io.kvorum.node.core.health;
 /// @param probed whether a probe has just measured that wait
 /// @param writeBytes the size of its writes that have waited, for the probes of all
 public record Report(
-    Verdict.Step step,
+    HealthState.Step step,
     int readyVoters,
     long cutOff,
     long applied,

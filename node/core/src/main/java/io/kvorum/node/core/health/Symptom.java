@@ -1,6 +1,6 @@
 package io.kvorum.node.core.health;
 
-import io.kvorum.node.core.health.Verdict.Step;
+import io.kvorum.node.core.health.HealthState.Step;
 
 /// How a member is worse than its peers, from mild to severe.
 public enum Symptom {

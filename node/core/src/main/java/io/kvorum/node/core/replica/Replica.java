@@ -3,7 +3,7 @@ package io.kvorum.node.core.replica;
 import io.kvorum.node.core.health.Health;
 import io.kvorum.node.core.health.Readings;
 import io.kvorum.node.core.health.Report;
-import io.kvorum.node.core.health.Verdict;
+import io.kvorum.node.core.health.HealthState;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Command;
@@ -83,7 +83,7 @@ public final class Replica {
   private @Nullable Snapshot fetched;
   private boolean upgradeInProgress;
   private boolean removed;
-  private Verdict verdict = Verdict.HEALTHY;
+  private HealthState healthState = HealthState.HEALTHY;
 
   /// Whether the leader's heartbeat, or a reply to its own, has come since the last assessment.
   private boolean inContact;
@@ -381,7 +381,7 @@ public final class Replica {
   }
 
   /// Notes that a probe or the operator has just seen the other members serve with a quorum.
-  /// Repeat it while [Verdict#needsConfirmation].
+  /// Repeat it while [HealthState#needsConfirmation].
   public void quorumConfirmed() {
     health.quorumConfirmed();
   }
@@ -412,9 +412,9 @@ public final class Replica {
     outcome.reports().forEach(outbox::report);
     raft.setDegraded(outcome.degraded());
     outcome.probeBytes().ifPresent(this::probe);
-    if (!outcome.verdict().equals(verdict)) {
-      verdict = outcome.verdict();
-      events.healthChanged(verdict);
+    if (!outcome.healthState().equals(healthState)) {
+      healthState = outcome.healthState();
+      events.healthChanged(healthState);
     }
     outcome.actions().forEach(events::drain);
   }

@@ -1,7 +1,7 @@
 package io.kvorum.node.core.replica;
 
 import io.kvorum.node.core.health.DrainAction;
-import io.kvorum.node.core.health.Verdict;
+import io.kvorum.node.core.health.HealthState;
 import io.kvorum.node.core.raft.Leadership;
 
 /// Notifications from a replica to the code that drives it.
@@ -16,8 +16,8 @@ public interface ReplicaEvents {
   void published();
 
   /// The step, its evidence or the need for a quorum confirmation changed. A member starts
-  /// with [Verdict#HEALTHY]. The replica hands over the leadership itself.
-  default void healthChanged(Verdict verdict) {}
+  /// with [HealthState#HEALTHY]. The replica hands over the leadership itself.
+  default void healthChanged(HealthState healthState) {}
 
   /// This member is failing, and must do this to its clients.
   default void drain(DrainAction action) {}

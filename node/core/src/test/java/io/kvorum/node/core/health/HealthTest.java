@@ -2,7 +2,7 @@ package io.kvorum.node.core.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.core.health.Verdict.Step;
+import io.kvorum.node.core.health.HealthState.Step;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
 import java.util.ArrayList;
@@ -26,7 +26,7 @@ final class HealthTest {
   private static final class Member {
     final MemberId id;
     final Health health;
-    Verdict verdict = Verdict.HEALTHY;
+    HealthState healthState = HealthState.HEALTHY;
     boolean started = true;
     boolean applies = true;
     boolean outOfRoom;
@@ -55,7 +55,7 @@ final class HealthTest {
     third.probeMillis = millis;
     assertThat(secondsUntil(third, Step.DRAIN)).isEqualTo(1_000);
     assertThat(third.actions).isEmpty();
-    assertThat(third.verdict.degradation().orElseThrow())
+    assertThat(third.healthState.degradation().orElseThrow())
         .startsWith("a sync of its log takes " + millis + " ms");
   }
 
@@ -97,7 +97,7 @@ final class HealthTest {
     third.lateMillis = 90;
     third.syncMillis = 90;
     assertThat(secondsUntil(third, Step.UNREADY)).isEqualTo(1_000);
-    assertThat(third.verdict.evidence().orElseThrow().description()).endsWith("check its CPU");
+    assertThat(third.healthState.evidence().orElseThrow().description()).endsWith("check its CPU");
   }
 
   @Test
@@ -156,7 +156,7 @@ final class HealthTest {
     for (int passed = 1; passed <= 7; passed++) {
       third.writeMillis = 1_000L * passed;
       passSecond();
-      assertThat(third.verdict).isEqualTo(Verdict.HEALTHY);
+      assertThat(third.healthState).isEqualTo(HealthState.HEALTHY);
     }
   }
 
@@ -233,7 +233,7 @@ final class HealthTest {
     third.health.quorumConfirmed();
     running.retainAll(List.of(third));
     assertStaysHealthy(third);
-    assertThat(third.verdict.needsConfirmation()).isTrue();
+    assertThat(third.healthState.needsConfirmation()).isTrue();
     third.health.quorumConfirmed();
     assertThat(secondsUntil(third, Step.DRAIN)).as("its probes have waited").isEqualTo(3);
     assertThat(secondsUntil(third, Step.HEALTHY)).isEqualTo(7);
@@ -245,7 +245,7 @@ final class HealthTest {
     running.remove(leader);
     for (int i = 0; i < 10; i++) {
       passSecond();
-      assertThat(third.verdict).isEqualTo(Verdict.HEALTHY);
+      assertThat(third.healthState).isEqualTo(HealthState.HEALTHY);
     }
   }
 
@@ -257,7 +257,7 @@ final class HealthTest {
     passSecond();
     third.started = true;
     passSecond();
-    assertThat(third.verdict).isEqualTo(Verdict.HEALTHY);
+    assertThat(third.healthState).isEqualTo(HealthState.HEALTHY);
   }
 
   @Test
@@ -267,8 +267,8 @@ final class HealthTest {
       now += 1_000;
       running.forEach(this::tick);
     }
-    assertThat(third.verdict.step()).isEqualTo(Step.DRAIN);
-    assertThat(third.verdict.stuck()).isFalse();
+    assertThat(third.healthState.step()).isEqualTo(Step.DRAIN);
+    assertThat(third.healthState.stuck()).isFalse();
   }
 
   @ParameterizedTest
@@ -276,11 +276,11 @@ final class HealthTest {
   void stuckMember_renewsAgainWhenTheOthersNeedIt(boolean losesQuorum) {
     hang(third);
     assertStaysHealthy(second);
-    assertThat(third.verdict.stuck()).isTrue();
+    assertThat(third.healthState.stuck()).isTrue();
     second.applies = false;
     running.removeIf(member -> losesQuorum && member != third);
     assertThat(secondsUntil(third, Step.HEALTHY)).isLessThan(12);
-    assertThat(third.verdict.stuck()).isFalse();
+    assertThat(third.healthState.stuck()).isFalse();
   }
 
   @Test
@@ -311,13 +311,13 @@ final class HealthTest {
   private void assertStaysHealthy(Member member) {
     for (int i = 0; i < 120; i++) {
       passSecond();
-      assertThat(member.verdict.step()).isEqualTo(Step.HEALTHY);
+      assertThat(member.healthState.step()).isEqualTo(Step.HEALTHY);
     }
   }
 
   private int secondsUntil(Member member, Step step) {
     int seconds = 0;
-    for (; seconds < 1_000 && member.verdict.step() != step; seconds++) {
+    for (; seconds < 1_000 && member.healthState.step() != step; seconds++) {
       passSecond();
     }
     return seconds;
@@ -349,7 +349,7 @@ final class HealthTest {
                 member.applied,
                 member.writeMillis,
                 member.writeBytes));
-    member.verdict = outcome.verdict();
+    member.healthState = outcome.healthState();
     member.handsOver = outcome.degraded().contains(member.id);
     member.actions.addAll(outcome.actions());
     if (outcome.probeBytes().isPresent()) {

@@ -133,7 +133,7 @@ final class EtcdTrustIT {
             one.host() == null
                 ? takesClient(address, one.chain())
                 : takesServer(one.host(), one.chain());
-        String ours = one.verdict();
+        String ours = one.verification();
         if (taken != ours.equals(PresentedCertificates.TAKEN)) {
           differences.add(
               "%s: etcd: %s, here: %s".formatted(one.line(), taken ? "taken" : "rejected", ours));

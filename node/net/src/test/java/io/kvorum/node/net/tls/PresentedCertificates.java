@@ -22,7 +22,7 @@ record PresentedCertificates(String line, @Nullable String host, Chain chain) {
   }
 
   /// What [Trust] thinks of them: [#TAKEN], or what is wrong.
-  String verdict() {
+  String verification() {
     try {
       Trust.in(chain.trusted(), _ -> {})
           .require(

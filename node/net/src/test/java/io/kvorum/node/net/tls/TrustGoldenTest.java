@@ -29,7 +29,7 @@ final class TrustGoldenTest {
         () ->
             command -> {
               String line = command.name() + " " + String.join(" ", command.args());
-              return TIME.matcher(PresentedCertificates.of(line, "").verdict()).replaceAll("TIME");
+              return TIME.matcher(PresentedCertificates.of(line, "").verification()).replaceAll("TIME");
             });
   }
 
@@ -37,9 +37,9 @@ final class TrustGoldenTest {
   void namelessCertificate_mayBeSignedWithPss_butNotWithSha1() throws Exception {
     String line = "client ca trusted key=RSA2048 ; leaf nameless names=DNS:a.example sign=";
 
-    assertThat(PresentedCertificates.of(line + "SHA256PSS", "").verdict())
+    assertThat(PresentedCertificates.of(line + "SHA256PSS", "").verification())
         .isEqualTo(PresentedCertificates.TAKEN);
-    assertThat(PresentedCertificates.of(line + "SHA1PSS", "").verdict()).contains("insecure");
+    assertThat(PresentedCertificates.of(line + "SHA1PSS", "").verification()).contains("insecure");
   }
 
   @Test

@@ -2,7 +2,7 @@ package io.kvorum.node.server.member;
 
 import io.kvorum.node.core.health.DrainAction;
 import io.kvorum.node.core.health.Evidence;
-import io.kvorum.node.core.health.Verdict;
+import io.kvorum.node.core.health.HealthState;
 import io.kvorum.node.server.listener.ClientListeners;
 import io.kvorum.node.transport.logging.Protection;
 import org.slf4j.Logger;
@@ -24,25 +24,25 @@ final class HealthEscalation {
     this.listeners = listeners;
   }
 
-  void follow(Verdict verdict) {
-    Verdict before = local.backend.verdict();
-    local.backend.publish(verdict);
-    peers.network.setProbingQuorum(verdict.needsConfirmation());
-    peers.leases.setRenewing(!verdict.stuck());
-    if (verdict.stuck() && !before.stuck()) {
+  void follow(HealthState healthState) {
+    HealthState before = local.backend.healthState();
+    local.backend.publish(healthState);
+    peers.network.setProbingQuorum(healthState.needsConfirmation());
+    peers.leases.setRenewing(!healthState.stuck());
+    if (healthState.stuck() && !before.stuck()) {
       Protection.LEASES_NOT_RENEWED.record("all", "this member is stuck, and renews no leases");
     }
-    if (verdict.step() != before.step()) {
-      report(verdict);
+    if (healthState.step() != before.step()) {
+      report(healthState);
     }
   }
 
-  private void report(Verdict verdict) {
-    if (verdict.step() != Verdict.Step.HEALTHY) {
+  private void report(HealthState healthState) {
+    if (healthState.step() != HealthState.Step.HEALTHY) {
       local.backend.counters().healthSteps.increment();
     }
-    String why = verdict.evidence().map(Evidence::description).orElse("");
-    switch (verdict.step()) {
+    String why = healthState.evidence().map(Evidence::description).orElse("");
+    switch (healthState.step()) {
       case HEALTHY -> LOG.info("this member no longer counts as degraded");
       case TRANSFER_LEADERSHIP -> LOG.warn("this member is degraded, but keeps serving: {}", why);
       case UNREADY -> LOG.warn("this member is degraded, and is not ready: {}", why);

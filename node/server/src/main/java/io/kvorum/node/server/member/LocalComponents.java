@@ -1,7 +1,7 @@
 package io.kvorum.node.server.member;
 
 import io.kvorum.node.config.NodeConfig;
-import io.kvorum.node.core.health.Verdict;
+import io.kvorum.node.core.health.HealthState;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.lease.LeaseSettings;
 import io.kvorum.node.core.lease.Lessor;
@@ -111,6 +111,6 @@ final class LocalComponents {
   }
 
   boolean drainsClients() {
-    return backend.verdict().step() == Verdict.Step.DRAIN;
+    return backend.healthState().step() == HealthState.Step.DRAIN;
   }
 }

@@ -1,7 +1,7 @@
 package io.kvorum.node.server.member;
 
 import io.kvorum.node.core.disk.DiskBudget.Disk;
-import io.kvorum.node.core.health.Verdict;
+import io.kvorum.node.core.health.HealthState;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Alarm;
@@ -62,7 +62,7 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
   private volatile boolean readsAlone;
   private volatile int pending;
   private volatile boolean draining;
-  private volatile Verdict verdict = Verdict.HEALTHY;
+  private volatile HealthState healthState = HealthState.HEALTHY;
   private final Set<CompletableFuture<Probe>> probes = ConcurrentHashMap.newKeySet();
 
   /// The parts behind the backend.
@@ -98,19 +98,19 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
   }
 
   /// Probes that wait learn of it too, because a kubelet sends one at a time.
-  void publish(Verdict next) {
-    verdict = next;
+  void publish(HealthState next) {
+    healthState = next;
     unreadiness().ifPresent(why -> probes.forEach(probe -> probe.complete(why)));
   }
 
   /// Only degradation fails a probe at once. Any other problem may be that of all members.
   private Optional<Probe> unreadiness() {
-    return verdict.degradation().map(why -> new Probe.Unhealthy("this member is degraded: " + why));
+    return healthState.degradation().map(why -> new Probe.Unhealthy("this member is degraded: " + why));
   }
 
   @Override
-  public Verdict verdict() {
-    return verdict;
+  public HealthState healthState() {
+    return healthState;
   }
 
   void drain() {

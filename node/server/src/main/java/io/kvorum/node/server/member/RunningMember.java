@@ -1,7 +1,7 @@
 package io.kvorum.node.server.member;
 
 import io.kvorum.node.core.health.DrainAction;
-import io.kvorum.node.core.health.Verdict;
+import io.kvorum.node.core.health.HealthState;
 import io.kvorum.node.core.raft.Leadership;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.RoleName;
@@ -128,7 +128,7 @@ public final class RunningMember implements Member {
       if (leaderlessTicks == 3 * config.timing().electionTicks()) {
         local.streams.endLeaderless();
       }
-      if (leaderlessTicks == 0 || !local.backend.verdict().needsConfirmation()) {
+      if (leaderlessTicks == 0 || !local.backend.healthState().needsConfirmation()) {
         peers.leaderSearch.end();
       } else if (leaderlessTicks % Math.ceilDiv(SEARCH_MILLIS, config.timing().tickMillis()) == 0) {
         var voters = local.raft.cluster().membership().voters();
@@ -194,8 +194,8 @@ public final class RunningMember implements Member {
     }
 
     @Override
-    public void healthChanged(Verdict verdict) {
-      escalation.follow(verdict);
+    public void healthChanged(HealthState healthState) {
+      escalation.follow(healthState);
     }
 
     @Override

@@ -1,6 +1,6 @@
 package io.kvorum.node.server.status;
 
-import io.kvorum.node.core.health.Verdict;
+import io.kvorum.node.core.health.HealthState;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -87,7 +87,7 @@ public interface LocalStatus {
   }
 
   /// What the member thinks of its own health.
-  default Verdict verdict() {
-    return Verdict.HEALTHY;
+  default HealthState healthState() {
+    return HealthState.HEALTHY;
   }
 }

@@ -38,7 +38,7 @@ public record StatusTrailers(
                 key("kvorum-throttling-millicores"),
                 Integer.toString(CpuLimit.OF_PROCESS.throttlingMillicores()));
             member
-                .verdict()
+                .healthState()
                 .degradation()
                 .ifPresent(why -> trailers.put(key("kvorum-degradation"), why));
             trailers.put(key("kvorum-feature-level"), Integer.toString(summary.featureLevel()));

@@ -88,33 +88,33 @@ final class ComparisonSchedule {
   }
 
   /// Notes the hashes of a full or partial comparison.
-  void found(HashVerdict verdict, Outcome.Hashed own, long writtenBytes) {
-    if (verdict.isMismatch()) {
+  void found(HashAgreement agreement, Outcome.Hashed own, long writtenBytes) {
+    if (agreement.isMismatch()) {
       agreement = null;
-    } else if (verdict instanceof HashVerdict.Agreed) {
+    } else if (agreement instanceof HashAgreement.Agreed) {
       agreement = new Agreement(own, writtenBytes);
     }
   }
 
   /// @param compactRevision the compact revision before the comparison
-  void ended(long nowNanos, HashVerdict verdict, long compactRevision) {
+  void ended(long nowNanos, HashAgreement agreement, long compactRevision) {
     fullEndedNanos = nowNanos;
-    rest(nowNanos, verdict, compactRevision);
+    rest(nowNanos, agreement, compactRevision);
   }
 
   /// After a mismatch, a full comparison is due at once.
-  void partEnded(long nowNanos, HashVerdict verdict, long compactRevision) {
-    rest(nowNanos, verdict, compactRevision);
-    if (verdict.isMismatch()) {
+  void partEnded(long nowNanos, HashAgreement agreement, long compactRevision) {
+    rest(nowNanos, agreement, compactRevision);
+    if (agreement.isMismatch()) {
       comparedAt = NEVER_COMPARED;
       maxDelayNanos = 0;
     }
   }
 
-  private void rest(long nowNanos, HashVerdict verdict, long compactRevision) {
+  private void rest(long nowNanos, HashAgreement agreement, long compactRevision) {
     endedNanos = nowNanos;
     maxDelayNanos = Long.MAX_VALUE;
-    if (!(verdict instanceof HashVerdict.Unknown)) {
+    if (!(agreement instanceof HashAgreement.Unknown)) {
       comparedAt = compactRevision;
     }
   }

@@ -62,8 +62,8 @@ public final class StateComparison {
   private final Consumer<Throwable> onDifferent;
 
   /// The latest comparison, which may still be running.
-  private CompletableFuture<HashVerdict> latest =
-      CompletableFuture.completedFuture(new HashVerdict.Unknown());
+  private CompletableFuture<HashAgreement> latest =
+      CompletableFuture.completedFuture(new HashAgreement.Unknown());
 
   /// Whether a comparison has cleared this member since an alarm named it.
   private boolean cleared;
@@ -102,14 +102,14 @@ public final class StateComparison {
       return;
     }
     BackgroundFailures.watch(
-        compare().thenAcceptAsync(verdict -> serveAfter(verdict, serve), loop));
+        compare().thenAcceptAsync(agreement -> serveAfter(agreement, serve), loop));
   }
 
-  private void serveAfter(HashVerdict verdict, Runnable serve) {
-    if (findsCorrupt(verdict, self)) {
+  private void serveAfter(HashAgreement agreement, Runnable serve) {
+    if (findsCorrupt(agreement, self)) {
       return;
     }
-    if (verdict instanceof HashVerdict.Agreed || !hasCorruptAlarm(views.alarms())) {
+    if (agreement instanceof HashAgreement.Agreed || !hasCorruptAlarm(views.alarms())) {
       serve.run();
     } else {
       Timers.after(loop, POLL_MILLIS, TimeUnit.MILLISECONDS, () -> beforeServing(serve));
@@ -124,8 +124,8 @@ public final class StateComparison {
     return new Alarm(member.value(), Alarm.Type.CORRUPT_MEMBER);
   }
 
-  private static boolean findsCorrupt(HashVerdict verdict, MemberId member) {
-    return verdict instanceof HashVerdict.Agreed(SortedSet<MemberId> wrong)
+  private static boolean findsCorrupt(HashAgreement agreement, MemberId member) {
+    return agreement instanceof HashAgreement.Agreed(SortedSet<MemberId> wrong)
         && wrong.contains(member);
   }
 
@@ -157,11 +157,11 @@ public final class StateComparison {
   private void comparePart(HashScope scope, long compacted) {
     latest =
         find(scope)
-            .exceptionally(_ -> new HashVerdict.Unknown())
+            .exceptionally(_ -> new HashAgreement.Unknown())
             .thenApplyAsync(
-                verdict -> {
-                  schedule.partEnded(System.nanoTime(), verdict, compacted);
-                  return new HashVerdict.Unknown();
+                agreement -> {
+                  schedule.partEnded(System.nanoTime(), agreement, compacted);
+                  return new HashAgreement.Unknown();
                 },
                 loop);
     BackgroundFailures.watch(latest);
@@ -196,10 +196,10 @@ public final class StateComparison {
 
   /// Starts a full comparison, or joins the running one. A mismatch counts only if it is found
   /// twice.
-  private CompletableFuture<HashVerdict> compare() {
+  private CompletableFuture<HashAgreement> compare() {
     if (latest.isDone()) {
       long compacted = compactRevision();
-      latest = findConfirmed().thenApplyAsync(verdict -> concluded(verdict, compacted), loop);
+      latest = findConfirmed().thenApplyAsync(agreement -> concluded(agreement, compacted), loop);
     }
     return latest;
   }
@@ -210,18 +210,18 @@ public final class StateComparison {
     }
   }
 
-  private CompletableFuture<HashVerdict> findConfirmed() {
+  private CompletableFuture<HashAgreement> findConfirmed() {
     return find(HashScope.ALL)
         .thenCompose(first ->
             first.isMismatch()
                 ? find(HashScope.ALL)
-                    .thenApply(second -> second.equals(first) ? first : new HashVerdict.Unknown())
+                    .thenApply(second -> second.equals(first) ? first : new HashAgreement.Unknown())
                 : CompletableFuture.completedFuture(first))
-        .exceptionally(_ -> new HashVerdict.Unknown());
+        .exceptionally(_ -> new HashAgreement.Unknown());
   }
 
   /// The others are asked at once, so that their own comparisons can join this one's revision.
-  private CompletableFuture<HashVerdict> find(HashScope scope) {
+  private CompletableFuture<HashAgreement> find(HashScope scope) {
     Cluster cluster = raft.cluster();
     long written = writtenBytes();
     Duration timeout =
@@ -243,15 +243,15 @@ public final class StateComparison {
               .thenCombineAsync(
                   own.result,
                   (_, hashed) -> {
-                    HashVerdict verdict = verdict(hashed, others, cluster);
-                    schedule.found(verdict, hashed, written);
-                    return verdict;
+                    HashAgreement agreement = agreement(hashed, others, cluster);
+                    schedule.found(agreement, hashed, written);
+                    return agreement;
                   },
                   loop);
         });
   }
 
-  private HashVerdict verdict(
+  private HashAgreement agreement(
       Outcome.Hashed own,
       Map<MemberId, CompletableFuture<Optional<Outcome.Hashed>>> others,
       Cluster cluster) {
@@ -262,25 +262,25 @@ public final class StateComparison {
             .join()
             .filter(hashed -> hashed.compactRevision() == own.compactRevision())
             .ifPresent(hashed -> comparable.put(member, hashed.hash())));
-    return HashVerdict.of(comparable, cluster.membership().voters());
+    return HashAgreement.of(comparable, cluster.membership().voters());
   }
 
-  private HashVerdict concluded(HashVerdict verdict, long compacted) {
-    schedule.ended(System.nanoTime(), verdict, compacted);
-    switch (verdict) {
-      case HashVerdict.Agreed(SortedSet<MemberId> wrong) when wrong.contains(self) ->
+  private HashAgreement concluded(HashAgreement agreement, long compacted) {
+    schedule.ended(System.nanoTime(), agreement, compacted);
+    switch (agreement) {
+      case HashAgreement.Agreed(SortedSet<MemberId> wrong) when wrong.contains(self) ->
           raiseCorruptAlarm(self, this::end);
-      case HashVerdict.Agreed(SortedSet<MemberId> wrong) -> {
+      case HashAgreement.Agreed(SortedSet<MemberId> wrong) -> {
         cleared = hasCorruptAlarm(views.alarms());
         wrong.forEach(member -> raiseCorruptAlarm(member, () -> {}));
       }
-      case HashVerdict.Torn _ ->
+      case HashAgreement.Torn _ ->
           LOG.error(
               "the members' data differs and no majority agrees: compare them with"
                   + " `endpoint hashkv --cluster`, and restore a backup if none can be trusted");
-      case HashVerdict.Unknown _ -> {}
+      case HashAgreement.Unknown _ -> {}
     }
-    return verdict;
+    return agreement;
   }
 
   private void raiseCorruptAlarm(MemberId member, Runnable then) {

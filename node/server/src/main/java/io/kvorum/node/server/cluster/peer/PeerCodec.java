@@ -3,7 +3,7 @@ package io.kvorum.node.server.cluster.peer;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.node.core.health.Report;
-import io.kvorum.node.core.health.Verdict;
+import io.kvorum.node.core.health.HealthState;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.raft.Entry;
@@ -45,7 +45,7 @@ import java.util.Optional;
 /// Converts messages between members to and from protobuf. Outgoing entries and commands are
 /// shared, not copied.
 final class PeerCodec {
-  private static final List<Verdict.Step> STEPS = List.of(Verdict.Step.values());
+  private static final List<HealthState.Step> STEPS = List.of(HealthState.Step.values());
 
   private PeerCodec() {}
 

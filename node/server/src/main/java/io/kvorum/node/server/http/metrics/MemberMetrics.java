@@ -247,7 +247,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         .help("Whether this member serves much worse than its peers.")
         .labelNames("symptom")
         .callback(callback -> {
-          var evidence = member().flatMap(m -> m.verdict().evidence());
+          var evidence = member().flatMap(m -> m.healthState().evidence());
           for (Symptom symptom : Symptom.values()) {
             boolean has = evidence.filter(found -> found.symptom() == symptom).isPresent();
             callback.call(has ? 1 : 0, symptom.name().toLowerCase(Locale.ROOT));

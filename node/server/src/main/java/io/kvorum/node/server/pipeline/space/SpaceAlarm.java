@@ -37,7 +37,7 @@ final class SpaceAlarm {
   }
 
   /// What follows from a measurement.
-  enum Verdict {
+  enum Action {
     /// The cluster's disk is full. The members that are short raise the alarm.
     RAISE,
     KEEP,
@@ -45,7 +45,7 @@ final class SpaceAlarm {
   }
 
   /// @param usedBytes what counts against the quota
-  synchronized Verdict step(long nowNanos, long usedBytes, DiskBudget budget) {
+  synchronized Action step(long nowNanos, long usedBytes, DiskBudget budget) {
     Disk disk = budget.cluster();
     if (disk.spareBytes() >= 0) {
       lastRoomNanos = nowNanos;
@@ -59,8 +59,8 @@ final class SpaceAlarm {
       lastCauseNanos = nowNanos;
     }
     if (isDiskFull) {
-      return Verdict.RAISE;
+      return Action.RAISE;
     }
-    return nowNanos - lastCauseNanos < CALM_NANOS ? Verdict.KEEP : Verdict.END;
+    return nowNanos - lastCauseNanos < CALM_NANOS ? Action.KEEP : Action.END;
   }
 }

@@ -283,15 +283,15 @@ public final class SpaceGuard implements WriteAdmission.Space {
   }
 
   /// The leader ends the alarm of a member that is down, removed or out of room.
-  private void followAlarm(SpaceAlarm.Verdict verdict, List<Alarm> alarms) {
-    isFull = verdict == SpaceAlarm.Verdict.RAISE;
+  private void followAlarm(SpaceAlarm.Action action, List<Alarm> alarms) {
+    isFull = action == SpaceAlarm.Action.RAISE;
     if (isFull && wasShort && !alarms.contains(own) && !raft.isLearner()) {
       changeAlarm(Alarm.Action.ACTIVATE, own, "too few voters have disk space for new data");
     }
     for (Alarm raised : alarms) {
       boolean isInCharge =
           budget.isWorking(new MemberId(raised.memberId())) ? raised.equals(own) : raft.isLeader();
-      if (verdict == SpaceAlarm.Verdict.END && raised.type() == own.type() && isInCharge) {
+      if (action == SpaceAlarm.Action.END && raised.type() == own.type() && isInCharge) {
         changeAlarm(Alarm.Action.DEACTIVATE, raised, "space is available again");
       }
     }

@@ -95,9 +95,9 @@ final class MigrationWorld {
     /// For a moment the source tells endless TTLs, as an old etcd does while its leader changes.
     ENDLESS_TTL,
     /// After the cut-over the agents miss the source and die. It comes back.
-    STALE_VERDICT,
+    STALE_PROBLEM,
     /// The same, and the coordinator has last read the record before their report.
-    UNREAD_VERDICT,
+    UNREAD_PROBLEM,
     /// A split brain ends with a new import, which the agents outlive.
     REIMPORT_AFTER_LEAK,
     REIMPORT_AFTER_LATE_USER,
@@ -281,7 +281,7 @@ final class MigrationWorld {
         runFor(3_000);
         tellsEndlessTtls = false;
       }
-      case STALE_VERDICT, UNREAD_VERDICT -> staleVerdict();
+      case STALE_PROBLEM, UNREAD_PROBLEM -> staleProblem();
       case REIMPORT_AFTER_LEAK -> {
         isIdle = true;
         source.lessor.ids().stream()
@@ -317,7 +317,7 @@ final class MigrationWorld {
     runFor(60_000);
   }
 
-  private void staleVerdict() {
+  private void staleProblem() {
     cutOver(false);
     downUntil.put(Side.SOURCE, now + 30_000);
     runFor(29_000);
@@ -325,7 +325,7 @@ final class MigrationWorld {
       agents.forEach(agent -> agent.isDead = true);
       replaceAgentsAt = now + 140_000;
       coordinatorBackAt = now + 65_000;
-      seen = scenario == Scenario.UNREAD_VERDICT ? seen : null;
+      seen = scenario == Scenario.UNREAD_PROBLEM ? seen : null;
       cutOver(true);
       require(record.getPhase() == Phase.DRAINING, "an old report releases no lease");
     }

@@ -18,7 +18,7 @@ final class ComparisonScheduleTest {
   private static final Comparisons BY_ITSELF = new Comparisons(false, true, Duration.ZERO);
   private static final Comparisons HOURLY = new Comparisons(false, false, Duration.ofHours(1));
   private static final Comparisons NEVER = new Comparisons(false, false, Duration.ZERO);
-  private static final HashVerdict AGREED = new HashVerdict.Agreed(new TreeSet<>());
+  private static final HashAgreement AGREED = new HashAgreement.Agreed(new TreeSet<>());
 
   @Test
   void afterAStart_andAfterEachCompaction_onceThatIsCheap() {
@@ -38,7 +38,7 @@ final class ComparisonScheduleTest {
   @Test
   void againWhenTooFewAnswered() {
     var schedule = new ComparisonSchedule(BY_ITSELF, at(0));
-    schedule.ended(at(100), new HashVerdict.Unknown(), 0);
+    schedule.ended(at(100), new HashAgreement.Unknown(), 0);
     assertThat(schedule.isDue(at(199), false, 0, BYTES)).isFalse();
     assertThat(schedule.isDue(at(200), false, 0, BYTES)).isTrue();
   }
@@ -100,19 +100,19 @@ final class ComparisonScheduleTest {
   @Test
   void partThatTooFewAnswered_isRepeated() {
     var schedule = agree(new ComparisonSchedule(BY_ITSELF, at(0)));
-    schedule.found(new HashVerdict.Unknown(), hashed(60, 20), 0);
-    schedule.partEnded(at(100), new HashVerdict.Unknown(), 7);
+    schedule.found(new HashAgreement.Unknown(), hashed(60, 20), 0);
+    schedule.partEnded(at(100), new HashAgreement.Unknown(), 7);
     assertThat(schedule.duePart(at(200), 7, 0)).hasValue(new HashScope(51, 0, BYTES));
   }
 
   @Test
   void partThatDiffers_makesOneFullComparisonDue_andEndsTheParts() {
     var schedule = agree(new ComparisonSchedule(BY_ITSELF, at(0)));
-    schedule.found(new HashVerdict.Torn(), hashed(60, 20), 0);
-    schedule.partEnded(at(100), new HashVerdict.Torn(), 7);
+    schedule.found(new HashAgreement.Torn(), hashed(60, 20), 0);
+    schedule.partEnded(at(100), new HashAgreement.Torn(), 7);
     assertThat(schedule.isDue(at(100), false, 7, 1_000 * BYTES)).isTrue();
 
-    schedule.ended(at(200), new HashVerdict.Torn(), 7);
+    schedule.ended(at(200), new HashAgreement.Torn(), 7);
     assertThat(schedule.isDue(at(500), false, 8, 1_000 * BYTES)).isFalse();
     assertThat(schedule.duePart(at(500), 8, 0)).isEmpty();
   }

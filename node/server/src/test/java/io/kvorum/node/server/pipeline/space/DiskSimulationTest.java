@@ -35,7 +35,7 @@ final class DiskSimulationTest {
             }
             world.tick();
             for (Voter voter : world.running()) {
-              assertThat(voter.verdict).isEqualTo(SpaceAlarm.Verdict.END);
+              assertThat(voter.action).isEqualTo(SpaceAlarm.Action.END);
               assertThat(voter.budget.cluster().freeBytes()).isGreaterThan(TOTAL / 2);
               assertThat(voter.budget.deletableBytes("any")).isEqualTo(Long.MAX_VALUE);
               assertThat(voter.freeBytes)
@@ -73,7 +73,7 @@ final class DiskSimulationTest {
             }
             world.tick();
           }
-          assertThat(world.running()).allMatch(voter -> voter.verdict == SpaceAlarm.Verdict.RAISE);
+          assertThat(world.running()).allMatch(voter -> voter.action == SpaceAlarm.Action.RAISE);
           assertThat(world.running()).anyMatch(voter -> voter.budget.usable().spareBytes() < 0);
           assertThat(world.quorumFreeBytes()).isGreaterThan(4 * world.keyBytes);
 
@@ -81,7 +81,7 @@ final class DiskSimulationTest {
               .limit(world.members.quorum())
               .forEach(voter -> voter.freeBytes = TOTAL);
           world.settle();
-          assertThat(world.running()).allMatch(voter -> voter.verdict == SpaceAlarm.Verdict.END);
+          assertThat(world.running()).allMatch(voter -> voter.action == SpaceAlarm.Action.END);
         });
   }
 
@@ -125,7 +125,7 @@ final class DiskSimulationTest {
     final MemberId id;
     final DiskBudget budget;
     final SpaceAlarm alarm = new SpaceAlarm(Long.MAX_VALUE, 0);
-    SpaceAlarm.Verdict verdict = SpaceAlarm.Verdict.KEEP;
+    SpaceAlarm.Action action = SpaceAlarm.Action.KEEP;
     long freeBytes = TOTAL;
     boolean runs = true;
 
@@ -186,7 +186,7 @@ final class DiskSimulationTest {
       for (Voter voter : running()) {
         voter.freeBytes = Math.max(0, voter.freeBytes - landingBytes[tick % 10]);
         voter.budget.measured(new Disk(voter.freeBytes, TOTAL), keyBytes, members, now);
-        voter.verdict = voter.alarm.step(now, 0, voter.budget);
+        voter.action = voter.alarm.step(now, 0, voter.budget);
         if (tick % 10 == voter.id.value()) {
           voters.forEach(peer -> peer.budget.reported(voter.id, voter.budget.own(), now));
         }

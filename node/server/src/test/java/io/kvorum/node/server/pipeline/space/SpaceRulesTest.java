@@ -129,7 +129,7 @@ final class SpaceRulesTest {
     var alarm = new SpaceAlarm(1_000, 0);
     alarm.rejected(300, 0);
 
-    assertThat(alarm.step(100 * TICK_NANOS, 690, disk(800))).isEqualTo(SpaceAlarm.Verdict.KEEP);
-    assertThat(alarm.step(200 * TICK_NANOS, 640, disk(800))).isEqualTo(SpaceAlarm.Verdict.END);
+    assertThat(alarm.step(100 * TICK_NANOS, 690, disk(800))).isEqualTo(SpaceAlarm.Action.KEEP);
+    assertThat(alarm.step(200 * TICK_NANOS, 640, disk(800))).isEqualTo(SpaceAlarm.Action.END);
   }
 }

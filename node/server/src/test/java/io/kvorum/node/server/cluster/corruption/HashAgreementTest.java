@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// Who is accused, and when nobody can be.
-final class HashVerdictTest {
+final class HashAgreementTest {
 
   /// @param hashes of members 1, 2, …; `-` is one that could not be asked, `L` before one a learner
   /// @param wrong the accused, or why there is none
@@ -48,16 +48,16 @@ final class HashVerdictTest {
         known.put(member, (int) text.charAt(text.length() - 1));
       }
     }
-    HashVerdict expected =
+    HashAgreement expected =
         switch (wrong) {
-          case "torn" -> new HashVerdict.Torn();
-          case "unknown" -> new HashVerdict.Unknown();
-          case "none" -> new HashVerdict.Agreed(new TreeSet<>());
+          case "torn" -> new HashAgreement.Torn();
+          case "unknown" -> new HashAgreement.Unknown();
+          case "none" -> new HashAgreement.Agreed(new TreeSet<>());
           case String numbers ->
-              new HashVerdict.Agreed(
+              new HashAgreement.Agreed(
                   new TreeSet<>(
                       Arrays.stream(numbers.split(" ", -1)).map(MemberId::parse).toList()));
         };
-    assertThat(HashVerdict.of(known, voters)).isEqualTo(expected);
+    assertThat(HashAgreement.of(known, voters)).isEqualTo(expected);
   }
 }

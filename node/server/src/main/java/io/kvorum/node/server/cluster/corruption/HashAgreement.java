@@ -9,22 +9,22 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /// The result of comparing the members' state hashes.
-sealed interface HashVerdict {
+sealed interface HashAgreement {
 
   /// A majority of the voters has the same state.
   ///
   /// @param wrong the members with a different state
-  record Agreed(SortedSet<MemberId> wrong) implements HashVerdict {
+  record Agreed(SortedSet<MemberId> wrong) implements HashAgreement {
     public Agreed {
       wrong = Collections.unmodifiableSortedSet(new TreeSet<>(wrong));
     }
   }
 
   /// The states differ and none has a majority, so no member can be blamed.
-  record Torn() implements HashVerdict {}
+  record Torn() implements HashAgreement {}
 
   /// Too few members answered, and their states agree.
-  record Unknown() implements HashVerdict {}
+  record Unknown() implements HashAgreement {}
 
   /// Whether any two members differ.
   default boolean isMismatch() {
@@ -36,7 +36,7 @@ sealed interface HashVerdict {
   }
 
   /// Compares the members' hashes of one revision.
-  static HashVerdict of(Map<MemberId, Integer> hashes, Collection<MemberId> voters) {
+  static HashAgreement of(Map<MemberId, Integer> hashes, Collection<MemberId> voters) {
     var votes = new TreeMap<Integer, Integer>();
     hashes.forEach(
         (member, hash) -> votes.merge(hash, voters.contains(member) ? 1 : 0, Integer::sum));
