@@ -260,7 +260,7 @@ final class BackupRules {
     return type == BackupType.VERIFIED && result.verified() != null
         ? new Finding(
             Reason.HASH_MATCH,
-            ScheduleStatusBuilder.proven(result.verified()) + "; " + saved + warning)
+            ScheduleStatusBuilder.describeVerification(result.verified()) + "; " + saved + warning)
         : new Finding(Reason.BACKED_UP, saved + warning);
   }
 

@@ -168,12 +168,12 @@ public final class ScheduleStatusBuilder {
           new Finding(Reason.NO_BACKUP, "no backup of this cluster has been verified yet"));
     } else {
       conditions.add(
-          ConditionType.VERIFIED, true, new Finding(Reason.HASH_MATCH, proven(verification)));
+          ConditionType.VERIFIED, true, new Finding(Reason.HASH_MATCH, describeVerification(verification)));
     }
   }
 
   /// Says what a verification showed.
-  public static String proven(BackupVerification verification) {
+  public static String describeVerification(BackupVerification verification) {
     return "revision %d was restored in %s and equalled the cluster by hash"
         .formatted(verification.revision(), verification.restoreDuration());
   }

@@ -31,7 +31,7 @@ final class ArchiveCommandsIT {
   private final List<String> commonFlags = new ArrayList<>();
 
   @Test
-  void kvorumsChain_isProven_andRestoresToEachPoint() throws Exception {
+  void kvorumsChain_isVerified_andRestoresToEachPoint() throws Exception {
     String uri = directory.resolve("archive").toString();
     try (var from = new MemberCluster(Product.KVORUM, dir("from"), 2).start();
         var contents = new StoreContents(from.member(0).endpoint())) {

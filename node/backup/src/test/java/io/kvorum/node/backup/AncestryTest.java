@@ -875,7 +875,7 @@ final class AncestryTest {
   }
 
   @Test
-  void oldVolumes_areNotProvenByABackupBeforeADamagedManifest() {
+  void oldVolumes_areNotMatchedByABackupBeforeADamagedManifest() {
     fixture.destination.objects.put("a/" + backups("a-1").getLast().manifestObject(), new byte[1]);
     production.store.forkAt(3);
     production.write();

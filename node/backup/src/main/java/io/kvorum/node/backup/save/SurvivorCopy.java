@@ -22,7 +22,7 @@ public final class SurvivorCopy {
   /// @param fingerprint is the same each time that this data is saved
   public record Data(Path file, String fingerprint, EpochHistory epochs) {}
 
-  /// Uploads the file, unless an earlier run has. It joins the newest chain only if it is proven to
+  /// Uploads the file, unless an earlier run has. It joins the newest chain only if it is known to
   /// continue it. A survivor may lack saved writes, and must not become the newest state then.
   ///
   /// @return the address of the copy

@@ -99,17 +99,17 @@ class LogDamageTest {
   }
 
   @Test
-  void damageBeforeTheProvenPlaceIsNamed() {
+  void damageInSyncedDataIsNamed() {
     Seeds.forEach(
         SEEDS,
         random -> {
           var log = new Written(random);
           List<Unit> units = LogFiles.units(log.disk, SALT);
-          DiskOffset proven = LogFiles.proven(units);
+          DiskOffset knownSynced = LogFiles.knownSynced(units);
           List<Unit> safe =
               units.stream()
                   .filter(unit ->
-                      !new DiskOffset(unit.segment(), unit.offset() + unit.bytes()).isAfter(proven))
+                      !new DiskOffset(unit.segment(), unit.offset() + unit.bytes()).isAfter(knownSynced))
                   .toList();
           Unit damaged = safe.get(random.nextInt(safe.size()));
           damage(log.disk, damaged, random);
@@ -133,7 +133,7 @@ class LogDamageTest {
           List<Unit> units = LogFiles.units(log.disk, SALT);
           Unit last = units.getLast();
           if (!new DiskOffset(last.segment(), last.offset() + last.bytes())
-              .isAfter(LogFiles.proven(units))) {
+              .isAfter(LogFiles.knownSynced(units))) {
             return;
           }
           damage(log.disk, last, random);

@@ -49,13 +49,13 @@ final class LogFiles {
   }
 
   /// Up to where the log proves that it was durable.
-  static DiskOffset proven(List<Unit> units) {
-    DiskOffset proven = new DiskOffset(0, 0);
+  static DiskOffset knownSynced(List<Unit> units) {
+    DiskOffset knownSynced = new DiskOffset(0, 0);
     for (Unit unit : units) {
       DiskOffset before =
           unit.head == null ? new DiskOffset(unit.segment, SegmentHeader.BYTES) : unit.durable;
-      proven = before.isAfter(proven) ? before : proven;
+      knownSynced = before.isAfter(knownSynced) ? before : knownSynced;
     }
-    return proven;
+    return knownSynced;
   }
 }

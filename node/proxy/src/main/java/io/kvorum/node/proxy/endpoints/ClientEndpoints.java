@@ -49,7 +49,7 @@ public final class ClientEndpoints {
           case ClientSrvRecords.Listed(List<Service> services) ->
               members.insecure()
                   ? services.stream().map(ClientEndpoints::preferred).toList()
-                  : proven(services, members.domain(), authorities);
+                  : verified(services, members.domain(), authorities);
         };
     if (found.isEmpty()) {
       throw configuration(
@@ -74,22 +74,22 @@ public final class ClientEndpoints {
         Endpoint.parse(service.url()), service.target().priority(), service.target().weight());
   }
 
-  private static List<Preferred> proven(List<Service> services, String domain, String authorities) {
+  private static List<Preferred> verified(List<Service> services, String domain, String authorities) {
     SSLContext context = ClientTls.context(authorities);
-    var proven = new ArrayList<Preferred>();
+    var verified = new ArrayList<Preferred>();
     for (Service service : services) {
       Preferred endpoint = preferred(service);
       if (!service.secure()) {
         LOG.warn("ignoring discovered insecure endpoint {}", service.url());
-      } else if (isProven(endpoint.endpoint(), domain, context)) {
-        proven.add(endpoint);
+      } else if (isVerified(endpoint.endpoint(), domain, context)) {
+        verified.add(endpoint);
       }
     }
-    return proven;
+    return verified;
   }
 
   /// Checks by a TLS handshake that a member has a certificate for the domain.
-  private static boolean isProven(Endpoint endpoint, String domain, SSLContext context) {
+  private static boolean isVerified(Endpoint endpoint, String domain, SSLContext context) {
     try (var plain = new Socket()) {
       plain.connect(new InetSocketAddress(endpoint.host(), endpoint.port()), HANDSHAKE_MILLIS);
       plain.setSoTimeout(HANDSHAKE_MILLIS);

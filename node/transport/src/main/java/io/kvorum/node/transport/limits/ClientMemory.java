@@ -226,11 +226,11 @@ public final class ClientMemory {
   /// Whatever the heaviest tenant and callers without a user hold, the other users together may
   /// have an eighth of the room. So they do not wait until those clients read.
   private boolean fitsReserve(Share share, long bytes) {
-    if (!share.isProven()) {
+    if (!share.isAuthenticated()) {
       return false;
     }
-    Object heaviest = inTransit.largestExcept(Share.UNPROVEN);
-    long ofUsers = inTransit.total() - inTransit.of(Share.UNPROVEN);
+    Object heaviest = inTransit.largestExcept(Share.ANONYMOUS);
+    long ofUsers = inTransit.total() - inTransit.of(Share.ANONYMOUS);
     long exempt = ofUsers == 0 || heaviest.equals(share.group()) ? 0 : inTransit.of(heaviest);
     return ofUsers - exempt + bytes <= room() / 8;
   }

@@ -61,10 +61,10 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   private final @Nullable Channel channel;
 
   private final Share alone = Share.of(this);
-  private final Share unproven;
+  private final Share anonymous;
 
-  /// The share of the last call with a proven user.
-  private volatile @Nullable Share proven;
+  /// The share of the last call with an authenticated user.
+  private volatile @Nullable Share authenticated;
 
   private volatile Share share;
 
@@ -112,13 +112,13 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   ConnectionMemory(ClientMemory memory, @Nullable Channel channel) {
     this.memory = memory;
     this.channel = channel;
-    unproven = Share.ofAddress(remote(), this);
-    share = unproven;
+    anonymous = Share.ofAddress(remote(), this);
+    share = anonymous;
   }
 
   /// A call's authenticated tenant or user, else its address. A new connection does not change it.
   Object sender(Share ofCall) {
-    return (ofCall.isProven() ? ofCall : unproven).owner();
+    return (ofCall.isAuthenticated() ? ofCall : anonymous).owner();
   }
 
   /// Returns the memory of a connection that a [ConnectionLimit] has accepted.
@@ -140,22 +140,22 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
 
   /// Notes a call while auth is on, and returns its share.
   ///
-  /// @param user empty unless it is proven
+  /// @param user empty unless it is authenticated
   public Share calledBy(String user, String tenant) {
-    Share last = proven;
+    Share last = authenticated;
     if (user.isEmpty()) {
-      share = last == null ? unproven : share;
-      return unproven;
+      share = last == null ? anonymous : share;
+      return anonymous;
     }
     Share next =
         last != null && last.user().equals(user) && last.tenant().equals(tenant)
             ? last
             : Share.ofUser(user, tenant, this);
-    proven = next;
+    authenticated = next;
     share =
         last == null || share.user().equals(user) || share.owner().equals(next.owner())
             ? next
-            : unproven;
+            : anonymous;
     return next;
   }
 

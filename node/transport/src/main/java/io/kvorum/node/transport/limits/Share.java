@@ -11,20 +11,20 @@ import org.slf4j.spi.LoggingEventBuilder;
 ///
 /// | caller | owner |
 /// |---|---|
-/// | a tenant's user, proven by token or certificate | the tenant |
-/// | another proven user | the user |
-/// | not proven, as in a login | its IP address |
+/// | a tenant's user, authenticated by token or certificate | the tenant |
+/// | another authenticated user | the user |
+/// | not authenticated, as in a login | its IP address |
 /// | anybody, while auth is off | its connection |
 ///
 /// @param owner equal owners are the same object, so that they can be weak keys
-/// @param user empty if none is proven
+/// @param user empty if none is authenticated
 /// @param tenant the tenant's prefix; empty if there is none
 public record Share(Object owner, Object connection, String user, String tenant) {
   /// Unset while auth is off. [ClientMemory#currentShare] covers that too.
   public static final Context.Key<Share> OF_CALL = Context.key("share");
 
-  /// The [#group] of all callers without a proven user.
-  static final Object UNPROVEN = "";
+  /// The [#group] of all callers without an authenticated user.
+  static final Object ANONYMOUS = "";
 
   /// The share of a connection, or of the process's own work, that is its own owner.
   public static Share of(Object owner) {
@@ -42,13 +42,13 @@ public record Share(Object owner, Object connection, String user, String tenant)
         : of(connection);
   }
 
-  /// The owner, for work that is done for many connections at once. All callers without a proven
-  /// user are one group.
+  /// The owner, for work that is done for many connections at once. All callers that are not
+  /// authenticated are one group.
   public Object group() {
-    return isProven() ? owner : UNPROVEN;
+    return isAuthenticated() ? owner : ANONYMOUS;
   }
 
-  public boolean isProven() {
+  public boolean isAuthenticated() {
     return !user.isEmpty();
   }
 

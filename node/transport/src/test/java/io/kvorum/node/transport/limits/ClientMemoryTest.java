@@ -442,11 +442,11 @@ final class ClientMemoryTest {
   void connection_isItsUsers_unlessItServesSeveral() {
     ConnectionMemory connection = new Client().of("a").connection;
 
-    assertThat(connection.calledBy("", "").isProven()).isFalse();
+    assertThat(connection.calledBy("", "").isAuthenticated()).isFalse();
     assertThat(connection.share().tenant()).isEqualTo("a");
     for (String tenant : List.of("b", "b", "a")) {
       assertThat(connection.calledBy(tenant, tenant).tenant()).isEqualTo(tenant);
-      assertThat(connection.share().isProven()).isFalse();
+      assertThat(connection.share().isAuthenticated()).isFalse();
     }
   }
 

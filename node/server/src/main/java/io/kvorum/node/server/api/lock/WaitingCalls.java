@@ -71,7 +71,7 @@ final class WaitingCalls {
   }
 
   private synchronized boolean maybeEnter(Share share) {
-    long left = share.isProven() ? open.of(share.group()) / USED_PER_FREE : 0;
+    long left = share.isAuthenticated() ? open.of(share.group()) / USED_PER_FREE : 0;
     boolean hasRoom = open.total() + left < MAX_CALLS;
     open.add(share.group(), hasRoom ? 1 : 0);
     return hasRoom;

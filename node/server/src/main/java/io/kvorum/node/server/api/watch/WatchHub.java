@@ -249,7 +249,7 @@ public final class WatchHub implements StateObserver {
   /// Opens a stream on the connection of the current call.
   WatchStream open(EventExecutor eventLoop, WatchStream.Client client) {
     Share share = settings.memory().currentShare();
-    WatchGroup group = groups.computeIfAbsent(share.group(), _ -> new WatchGroup(share.isProven()));
+    WatchGroup group = groups.computeIfAbsent(share.group(), _ -> new WatchGroup(share.isAuthenticated()));
     var stream = new WatchStream(eventLoop, client, settings.memory().current(), share, group);
     counters.watchStreams.increment();
     post(() -> watchers.streams.add(stream));
