@@ -204,8 +204,8 @@ public final class SchedulePlanner {
       boolean outdated =
           edited
               && run.filter(each -> !each.spec().equals(settings.run(started.type()))).isPresent();
-      boolean mayGoOn = mayStart() || (run.isPresent() && isActive() && clusterLacksStatus());
-      if (outdated || !onTarget || !mayGoOn || due(started.type()).isEmpty()) {
+      boolean mayContinue = mayStart() || (run.isPresent() && isActive() && clusterLacksStatus());
+      if (outdated || !onTarget || !mayContinue || due(started.type()).isEmpty()) {
         current = null;
       }
     }

@@ -158,7 +158,7 @@ final class ProxyIT {
       assertThat(quick.awaitRevision(last).lines()).hasSize(300);
       assertThat(slow.lines()).hasSizeLessThan(10);
       Await.until("it is on its own", BOUND, () -> shared() == 1);
-      slow.goOn();
+      slow.resume();
       assertThat(slow.awaitRevision(last).lines()).isEqualTo(quick.lines());
       assertThat(slow.streams()).isEqualTo(1);
       long more = member.put("slow/more", "");

@@ -184,7 +184,7 @@ final class WatchRecording implements AutoCloseable {
     paused = true;
   }
 
-  synchronized void goOn() {
+  synchronized void resume() {
     paused = false;
     if (requests != null) {
       requests.request(1);

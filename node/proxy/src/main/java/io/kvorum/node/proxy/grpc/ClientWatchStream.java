@@ -219,7 +219,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     while (!ended && !asked.isEmpty() && !(asked.peek() instanceof Asked.Creation)) {
       serve(asked.remove());
     }
-    progress.goOn();
+    progress.resume();
     maybeReadRequest();
   }
 
@@ -243,7 +243,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     }
     if (pausingForClient && client.isReady()) {
       pausingForClient = false;
-      goOn();
+      resume();
     }
     while (!lagging.isEmpty()) {
       ClientWatch watch =
@@ -263,7 +263,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     }
     maybeReadOwnStream();
     maybeReadRequest();
-    progress.goOn();
+    progress.resume();
   }
 
   /// Cleans up after the client disconnects or the call ends.
@@ -370,7 +370,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   public void answered() {
     losses.heard(System.nanoTime());
     ownStreamIsRead = false;
-    progress.maybeGoOn();
+    progress.maybeResume();
     maybeCloseOwnStream();
     maybeReadOwnStream();
     unreadSinceNanos = shared.dependencies().nanoTime().getAsLong();
@@ -427,10 +427,10 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
       return;
     }
     pause();
-    shared.dependencies().later(this::goOn, pause, TimeUnit.MILLISECONDS);
+    shared.dependencies().later(this::resume, pause, TimeUnit.MILLISECONDS);
   }
 
-  private void goOn() {
+  private void resume() {
     pausing = false;
     if (ended) {
       return;
@@ -440,7 +440,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
         open(watch);
       }
     }
-    progress.goOn();
+    progress.resume();
   }
 
   /// Handles a member's responses for one watch on the own stream.
@@ -630,7 +630,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   /// Repeats a progress request that the shared watches will not answer.
   void askAgain() {
     progress.disturb();
-    progress.goOn();
+    progress.resume();
   }
 
   // ---- To the client

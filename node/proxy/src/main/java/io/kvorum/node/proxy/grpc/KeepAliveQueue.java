@@ -256,11 +256,11 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
   private void pause() {
     if (!pausing) {
       pausing = true;
-      dependencies.later(this::goOn, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+      dependencies.later(this::resume, RETRY_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 
-  private void goOn() {
+  private void resume() {
     pausing = false;
     sendQueued();
   }

@@ -30,7 +30,7 @@ final class ProgressRequests {
     if (asking) {
       repeat();
     } else {
-      goOn();
+      resume();
     }
   }
 
@@ -54,15 +54,15 @@ final class ProgressRequests {
   }
 
   /// Tries again after an event that may have unblocked the request.
-  void maybeGoOn() {
+  void maybeResume() {
     if (!asking) {
-      goOn();
+      resume();
     }
   }
 
   /// Sends the request, unless watches are opening or moving. Progress that the own stream reports
   /// while a watch opens may predate that watch.
-  void goOn() {
+  void resume() {
     asking = false;
     ownAwaited = false;
     sharedAwaited = false;
@@ -105,7 +105,7 @@ final class ProgressRequests {
     }
     asking = false;
     if (disturbed || stream.isLagging()) {
-      goOn();
+      resume();
       return;
     }
     stream.sendProgress(lowest, owed);

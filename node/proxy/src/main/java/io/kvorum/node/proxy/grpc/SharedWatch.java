@@ -102,14 +102,14 @@ final class SharedWatch implements ReplyListener {
   /// Adds a watch, now or once it has caught up.
   void take(ClientWatch asking) {
     candidates.add(asking);
-    maybeTake(asking);
+    maybeAdd(asking);
   }
 
   private void takeReady() {
-    List.copyOf(candidates).forEach(this::maybeTake);
+    List.copyOf(candidates).forEach(this::maybeAdd);
   }
 
-  private void maybeTake(ClientWatch candidate) {
+  private void maybeAdd(ClientWatch candidate) {
     if (open
         && !betweenFragments
         && !candidate.isBetweenFragments()
@@ -123,7 +123,7 @@ final class SharedWatch implements ReplyListener {
 
   /// Called when a candidate has advanced on its own stream.
   void advanced(ClientWatch candidate) {
-    maybeTake(candidate);
+    maybeAdd(candidate);
   }
 
   /// Removes a watch, whether it has joined or is a candidate.

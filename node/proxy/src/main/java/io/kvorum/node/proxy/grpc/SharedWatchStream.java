@@ -143,10 +143,10 @@ final class SharedWatchStream implements MemberWatchStream.Owner {
       }
     }
     pausing = true;
-    shared.dependencies().later(this::goOn, pause, TimeUnit.MILLISECONDS);
+    shared.dependencies().later(this::resume, pause, TimeUnit.MILLISECONDS);
   }
 
-  private void goOn() {
+  private void resume() {
     pausing = false;
     if (sharedWatches.isEmpty()) {
       maybeClose();

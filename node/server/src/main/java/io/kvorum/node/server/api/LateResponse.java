@@ -137,7 +137,7 @@ final class LateResponse<T> extends ViewRead<T> {
   @Override
   protected Outcome read(ReadView view, ResponseBudget room) {
     long[] prepaid = {prepaidBytes()};
-    ResponseBudget budget = bytes -> (prepaid[0] -= bytes) >= 0 || room.maybeTake(bytes);
+    ResponseBudget budget = bytes -> (prepaid[0] -= bytes) >= 0 || room.tryAcquire(bytes);
     return new PastWrite(
             view, Objects.requireNonNull(applied), (from, range) -> range.read(from, budget))
         .read(write());

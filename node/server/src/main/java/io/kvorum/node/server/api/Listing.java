@@ -69,7 +69,7 @@ final class Listing implements AutoCloseable {
     RangePage page = ahead;
     long bytes = memory.needed();
     dropAhead();
-    return page == null || room.maybeTake(bytes)
+    return page == null || room.tryAcquire(bytes)
         ? page
         : new RangePage(new Outcome.AnswerTooLarge(), new EncodedKeyValues());
   }

@@ -62,7 +62,7 @@ final class PacedResponse {
 
   /// Whether it has the memory that it needs to start.
   boolean maybeReserve() {
-    return !holdsMemory || call.memory.maybeTake((long) MAX_CHUNKS * chunkBytes);
+    return !holdsMemory || call.memory.tryAcquire((long) MAX_CHUNKS * chunkBytes);
   }
 
   /// Takes over the retained view in which the response was measured.
@@ -76,7 +76,7 @@ final class PacedResponse {
     out.begin(Math.toIntExact(remainingBytes));
     call.memory.shrinkTo(call.memory.needed());
     owe(holdsMemory ? remainingBytes : 0);
-    goOn();
+    resume();
   }
 
   private void owe(long bytes) {
@@ -84,7 +84,7 @@ final class PacedResponse {
     owedBytes = bytes;
   }
 
-  private void goOn() {
+  private void resume() {
     if (ended || isReading) {
       return;
     }
@@ -101,7 +101,7 @@ final class PacedResponse {
       call.complete();
     } else if (remainingBytes > 0 && unsentChunks < (isAmple ? MAX_CHUNKS : 1)) {
       isReading = true;
-      if (holdsMemory || call.memory.maybeTake(chunkBytes)) {
+      if (holdsMemory || call.memory.tryAcquire(chunkBytes)) {
         queueRead();
       } else {
         releaseBuffers();
@@ -148,12 +148,12 @@ final class PacedResponse {
             chunk.retain(),
             () -> {
               unsentChunks--;
-              goOn();
+              resume();
             });
         call.connection.execute(() -> {
           remainingBytes -= bytes;
           isReading = false;
-          goOn();
+          resume();
         });
       } else {
         Protection.SLOW_CLIENT.record(call.share(), "the rest of its response is compacted");

@@ -108,7 +108,7 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
         return;
       }
     }
-    if (memory.maybeTake(MESSAGE_BYTES)) {
+    if (memory.tryAcquire(MESSAGE_BYTES)) {
       queueRead();
     } else {
       memory.await(MESSAGE_BYTES, this::queueRead, () -> fail(ApiError.TOO_MANY_REQUESTS));

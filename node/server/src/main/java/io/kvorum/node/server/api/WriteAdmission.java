@@ -339,7 +339,7 @@ public final class WriteAdmission {
 
     private void reserve(long bytes) {
       enter(State.RESERVING);
-      if (call.memory.maybeTake(bytes)) {
+      if (call.memory.tryAcquire(bytes)) {
         reserved();
       } else {
         call.memory.await(bytes, this::reserved, () -> fail(ApiError.TOO_MANY_REQUESTS));

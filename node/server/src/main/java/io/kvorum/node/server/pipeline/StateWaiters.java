@@ -22,7 +22,7 @@ public final class StateWaiters implements StateObserver {
       new PriorityQueue<>(Comparator.comparingLong(Wait::goal));
   private volatile boolean any;
 
-  private record Wait(long goal, long deadlineNanos, Runnable goOn) {}
+  private record Wait(long goal, long deadlineNanos, Runnable resume) {}
 
   /// @param currentProgress returns the progress that a waiting call would see now
   public StateWaiters(long timeoutNanos, LongSupplier nanoTime, LongSupplier currentProgress) {
@@ -31,22 +31,22 @@ public final class StateWaiters implements StateObserver {
     this.currentProgress = currentProgress;
   }
 
-  /// Runs `goOn` when the state reaches the goal, or after the timeout. If the current call is
-  /// cancelled first, it drops `goOn`, whose memory nothing counts any more.
-  public void until(long goal, Runnable goOn) {
-    if (currentProgress.getAsLong() < goal && maybeWait(goal, goOn)) {
+  /// Runs `resume` when the state reaches the goal, or after the timeout. If the current call is
+  /// cancelled first, it drops `resume`, whose memory nothing counts any more.
+  public void until(long goal, Runnable resume) {
+    if (currentProgress.getAsLong() < goal && maybeWait(goal, resume)) {
       return;
     }
-    goOn.run();
+    resume.run();
   }
 
-  private synchronized boolean maybeWait(long goal, Runnable goOn) {
+  private synchronized boolean maybeWait(long goal, Runnable resume) {
     any = true;
     // Read after `any` is set: either the apply stage sees the wait, or this sees the state.
     if (waiting.size() == MAX_WAITING || currentProgress.getAsLong() >= goal) {
       return false;
     }
-    var kept = new AtomicReference<>(goOn);
+    var kept = new AtomicReference<>(resume);
     Context.current().addListener(_ -> kept.set(() -> {}), Runnable::run);
     waiting.add(
         new Wait(
@@ -74,7 +74,7 @@ public final class StateWaiters implements StateObserver {
     var released = new ArrayList<Runnable>();
     synchronized (this) {
       while (!waiting.isEmpty() && waiting.element().goal() <= now) {
-        released.add(waiting.remove().goOn());
+        released.add(waiting.remove().resume());
       }
       any = !waiting.isEmpty();
     }
@@ -93,7 +93,7 @@ public final class StateWaiters implements StateObserver {
       waiting.removeIf(wait -> {
         boolean isLate = now - wait.deadlineNanos() >= 0;
         if (isLate) {
-          late.add(wait.goOn());
+          late.add(wait.resume());
         }
         return isLate;
       });

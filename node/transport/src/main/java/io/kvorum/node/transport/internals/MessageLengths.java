@@ -122,7 +122,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
           int some = (int) Math.min(bodyBytes, data.writerIndex() - at);
           if (some == bodyBytes
               && upload.hasYielded()
-              && !upload.mayRead(inflatedLength, this::goOn, this::giveUp)) {
+              && !upload.mayRead(inflatedLength, this::resume, this::giveUp)) {
             return holdFrom(data, at);
           }
           at += some;
@@ -196,7 +196,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
       upload.release();
       headBytes = 0;
       bodyBytes = length;
-      if (forClients && !upload.mayRead(inflatedLength, this::goOn, this::giveUp)) {
+      if (forClients && !upload.mayRead(inflatedLength, this::resume, this::giveUp)) {
         return false;
       }
       widenWindow();
@@ -225,7 +225,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
       }
     }
 
-    private void goOn() {
+    private void resume() {
       ByteBuf data = Objects.requireNonNull(held);
       held = null;
       try {

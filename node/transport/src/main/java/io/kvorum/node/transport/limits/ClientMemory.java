@@ -206,7 +206,7 @@ public final class ClientMemory {
   }
 
   /// @param wasGranted whether the work may pass those that wait
-  synchronized boolean maybeTake(Permit work, long bytes, boolean wasGranted) {
+  synchronized boolean tryAcquire(Permit work, long bytes, boolean wasGranted) {
     ConnectionMemory connection = work.connection;
     boolean taken =
         !connection.isGone
@@ -314,7 +314,7 @@ public final class ClientMemory {
           continue;
         }
         long bytes = Math.min(next.wanted(), largestFor(next));
-        if (!maybeTake(next, bytes, true) && !next.connection.isGone) {
+        if (!tryAcquire(next, bytes, true) && !next.connection.isGone) {
           break;
         }
         waiting.remove(queue.remove());

@@ -159,7 +159,7 @@ public final class Permit implements ResponseBudget, AutoCloseable {
   }
 
   @Override
-  public boolean maybeTake(long bytes) {
+  public boolean tryAcquire(long bytes) {
     needed += bytes;
     if (needed > Math.min(MAX_BYTES, limit)) {
       return false;
@@ -174,15 +174,15 @@ public final class Permit implements ResponseBudget, AutoCloseable {
   private boolean maybeGrow(long bytes) {
     isKnownToAccount = true;
     synchronized (memory) {
-      boolean grown = !closed && wait == null && memory.maybeTake(this, bytes, wasGranted);
+      boolean grown = !closed && wait == null && memory.tryAcquire(this, bytes, wasGranted);
       granted.addAndGet(grown ? bytes : 0);
       return grown;
     }
   }
 
-  /// Like [#maybeTake], but takes back what does not fit.
+  /// Like [#tryAcquire], but takes back what does not fit.
   public boolean maybeAdd(long bytes) {
-    boolean taken = maybeTake(bytes);
+    boolean taken = tryAcquire(bytes);
     needed -= taken ? 0 : bytes;
     return taken;
   }

@@ -41,7 +41,7 @@ public final class Upload {
     expect(0);
     Permit room = connection.permit();
     permit = room;
-    if (room.maybeTake(bytes)) {
+    if (room.tryAcquire(bytes)) {
       granted(bytes);
       return true;
     }

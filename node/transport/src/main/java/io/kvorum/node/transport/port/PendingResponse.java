@@ -37,7 +37,7 @@ final class PendingResponse {
     if (open == null) {
       return;
     }
-    if (open.room.isUnused() || open.room.maybeTake(page.body().size())) {
+    if (open.room.isUnused() || open.room.tryAcquire(page.body().size())) {
       try (open.room) {
         open.reply.answer(page);
       }

@@ -112,10 +112,10 @@ public final class TimeSlices extends ChannelDuplexHandler {
   private void rest(ChannelHandlerContext ctx) {
     resting = true;
     ctx.channel().config().setAutoRead(false);
-    rounds.enqueue(share.get(), () -> goOn(ctx));
+    rounds.enqueue(share.get(), () -> resume(ctx));
   }
 
-  private void goOn(ChannelHandlerContext ctx) {
+  private void resume(ChannelHandlerContext ctx) {
     resting = false;
     if (waiting.isEmpty()) {
       return;

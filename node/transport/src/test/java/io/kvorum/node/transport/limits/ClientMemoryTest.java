@@ -53,7 +53,7 @@ final class ClientMemoryTest {
 
     Permit ask(String name, long bytes) {
       Permit permit = connection.permit();
-      if (permit.maybeTake(bytes)) {
+      if (permit.tryAcquire(bytes)) {
         events.add(name);
       } else {
         permit.await(bytes, () -> events.add(name), () -> events.add(name + " rejected"));
@@ -126,7 +126,7 @@ final class ClientMemoryTest {
     var crowd = new Client();
     crowd.connection.keep(CAPACITY);
     Permit large = new Client().connection.permit();
-    assertThat(large.maybeTake(8 * MEBIBYTE)).isFalse();
+    assertThat(large.tryAcquire(8 * MEBIBYTE)).isFalse();
     assertThat(large.isTooLarge()).isFalse();
     large.awaitMore(() -> events.add("large"), null);
     new Client().ask("light", MEBIBYTE);
@@ -371,7 +371,7 @@ final class ClientMemoryTest {
   void busyMember_blamesNoClient_andAClientMayPause() {
     Client paused = new Client().send(14 * MEBIBYTE);
     Permit large = new Client().connection.permit();
-    assertThat(large.maybeTake(12 * MEBIBYTE)).isFalse();
+    assertThat(large.tryAcquire(12 * MEBIBYTE)).isFalse();
     large.awaitMore(() -> events.add("waiter"), null);
     // The event loop gets no turn in this time.
     nowNanos += Duration.ofSeconds(30).toNanos();
@@ -471,7 +471,7 @@ final class ClientMemoryTest {
     }
     pass(Duration.ZERO);
     Permit large = new Client().of("quiet").connection.permit();
-    assertThat(large.maybeTake(6 * MEBIBYTE)).isFalse();
+    assertThat(large.tryAcquire(6 * MEBIBYTE)).isFalse();
     large.awaitMore(() -> events.add("quiet"), null);
 
     for (int second = 1; second < ClientMemory.MAX_WAIT.toSeconds(); second++) {

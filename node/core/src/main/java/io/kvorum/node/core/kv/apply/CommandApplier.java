@@ -330,7 +330,7 @@ final class CommandApplier implements Access.Leases {
       Math.min(entry.data().length, SMALL_ENTRY_BYTES) + 2L * ResponseBudget.OVERHEAD_BYTES
     };
     return new TxnWrite(
-        workspace, state, entry, bytes -> room.maybeTake(bytes) || (own[0] -= bytes) >= 0, null);
+        workspace, state, entry, bytes -> room.tryAcquire(bytes) || (own[0] -= bytes) >= 0, null);
   }
 
   private boolean maybeReserveQuota(long bytes) {
@@ -472,7 +472,7 @@ final class CommandApplier implements Access.Leases {
   private boolean maybeQuote(@Nullable String text, Committed.CommandEntry entry) {
     return text == null
         || text.length() <= entry.data().length + ResponseBudget.OVERHEAD_BYTES
-        || room.maybeTake(text.length());
+        || room.tryAcquire(text.length());
   }
 
   /// Writes a large API v2 entry in parts. After a crash the whole command runs again, so no

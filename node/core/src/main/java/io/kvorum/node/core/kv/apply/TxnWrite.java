@@ -128,7 +128,7 @@ final class TxnWrite {
       return null;
     }
     KeyValue kv = stored.of(key);
-    if (room.maybeTake(kv)) {
+    if (room.tryAcquire(kv)) {
       return kv;
     }
     leavesAnswerOut = true;

@@ -12,10 +12,10 @@ public interface ResponseBudget {
   int OVERHEAD_BYTES = 256;
 
   /// Reserves this many more bytes; false if they do not fit.
-  boolean maybeTake(long bytes);
+  boolean tryAcquire(long bytes);
 
   /// Reserves the memory for one key-value.
-  default boolean maybeTake(KeyValue kv) {
-    return maybeTake((long) OVERHEAD_BYTES + kv.key().length() + kv.value().length());
+  default boolean tryAcquire(KeyValue kv) {
+    return tryAcquire((long) OVERHEAD_BYTES + kv.key().length() + kv.value().length());
   }
 }

@@ -90,11 +90,11 @@ final class FirstKeys {
     var found = new Found(key, kept(head), places++);
     if (query.limit() <= 0) {
       all.add(found);
-      return room.maybeTake(ResponseBudget.OVERHEAD_BYTES + found.bytes());
+      return room.tryAcquire(ResponseBudget.OVERHEAD_BYTES + found.bytes());
     }
     if (first.size() < query.limit()) {
       first.add(found);
-      return room.maybeTake(ResponseBudget.OVERHEAD_BYTES + found.bytes());
+      return room.tryAcquire(ResponseBudget.OVERHEAD_BYTES + found.bytes());
     }
     Found last = first.element();
     if (compare(found, last) >= 0) {
@@ -104,7 +104,7 @@ final class FirstKeys {
     first.add(found);
     long more = found.bytes() - last.bytes() - spareBytes;
     spareBytes = Math.max(0, -more);
-    return more <= 0 || room.maybeTake(more);
+    return more <= 0 || room.tryAcquire(more);
   }
 
   /// Drops the trail, and the value if it is neither returned nor used for sorting.

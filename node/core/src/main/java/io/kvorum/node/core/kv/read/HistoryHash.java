@@ -48,7 +48,7 @@ final class HistoryHash {
   Optional<Outcome> of(HashScope scope) {
     // Old versions must be looked up anyway, so a store of mostly such gains nothing.
     if (scope.equals(HashScope.ALL) && 2 * view.keys() > view.retained().rows()) {
-      var current = new CurrentVersions(view, this::goesOn);
+      var current = new CurrentVersions(view, this::shouldContinue);
       long nextSlice = restart(scope, current::maybeAssume);
       if (current.areConfirmed(upTo)) {
         return result(nextSlice);
@@ -76,7 +76,7 @@ final class HistoryHash {
   private long countLive() {
     long count = 0;
     try (KvStore.Cursor rows = view.reader().passing(KvStore.Space.LIVE)) {
-      while (rows.next() && goesOn()) {
+      while (rows.next() && shouldContinue()) {
         count += Rows.live(rows.value()).mod() <= upTo ? 1 : 0;
       }
     }
@@ -100,7 +100,7 @@ final class HistoryHash {
     long end = last;
     long bytes = 0;
     try (HistoryWalk walk = HistoryWalk.from(view.reader(), first, 0)) {
-      while (walk.next() && walk.main() <= end && goesOn()) {
+      while (walk.next() && walk.main() <= end && shouldContinue()) {
         if (isCurrent.test(walk) || lookUp(walk)) {
           add(walk);
           bytes += Rows.cost(walk.keyLength(), walk.valueLength());
@@ -111,7 +111,7 @@ final class HistoryHash {
     return end;
   }
 
-  private boolean goesOn() {
+  private boolean shouldContinue() {
     isAbandoned = isAbandoned || !isWanted.getAsBoolean();
     return !isAbandoned;
   }

@@ -91,7 +91,7 @@ public final class RangeRead {
 
   private boolean maybePass(KeyValue kv) {
     KeyValue shown = shape(kv);
-    if (!room.maybeTake(shown)) {
+    if (!room.tryAcquire(shown)) {
       return false;
     }
     sink.accept(shown);
@@ -145,7 +145,7 @@ public final class RangeRead {
       KeyValue kv = found.head().of(found.key());
       if (!query.keysOnly() && found.head().lacksValue()) {
         kv = Objects.requireNonNull(keys.get(found.key())).of(found.key());
-        if (!room.maybeTake(kv.value().length())) {
+        if (!room.tryAcquire(kv.value().length())) {
           return null;
         }
       }

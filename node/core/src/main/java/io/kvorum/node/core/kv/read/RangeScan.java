@@ -65,7 +65,7 @@ public final class RangeScan {
 
   /// Like [#read], but the result lists no key-values. Call it once.
   public Outcome measure(ReadView view, ResponseBudget room) {
-    if (!room.maybeTake(
+    if (!room.tryAcquire(
         (long) ResponseBudget.OVERHEAD_BYTES + query.key().length() + query.rangeEnd().length())) {
       return new Outcome.AnswerTooLarge();
     }

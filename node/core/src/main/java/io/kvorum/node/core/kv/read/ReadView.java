@@ -385,7 +385,7 @@ public final class ReadView implements AutoCloseable, Access.Leases {
     boolean all =
         allAttached(
             lease,
-            key -> keys.add(key) && room.maybeTake(ResponseBudget.OVERHEAD_BYTES + key.length()));
+            key -> keys.add(key) && room.tryAcquire(ResponseBudget.OVERHEAD_BYTES + key.length()));
     return all ? new Outcome.Attached(revision(), keys) : new Outcome.AnswerTooLarge();
   }
 

@@ -72,7 +72,7 @@ final class V2Subtree {
           if (!name.startsWith("_")) {
             children.add(V2Rows.entry(row).shown(V2Rows.child(path, name), now));
             long bytes = (long) path.length() + name.length() + row.length;
-            fits[0] = room.maybeTake(ResponseBudget.OVERHEAD_BYTES + FORMS * bytes);
+            fits[0] = room.tryAcquire(ResponseBudget.OVERHEAD_BYTES + FORMS * bytes);
           }
           return fits[0];
         });

@@ -301,14 +301,14 @@ final class AuthInterceptor implements ServerInterceptor {
       ServerCall<Q, ?> call, long index, Supplier<ServerCall.Listener<Q>> start) {
     var listener = new Deferred<Q>();
     EventExecutor eventLoop = CurrentExecutor.orImmediate();
-    Runnable goOn =
+    Runnable resume =
         Context.current()
             .wrap(() -> {
               if (!call.isCancelled()) {
-                listener.goOn(start.get());
+                listener.resume(start.get());
               }
             });
-    waits.until(index, () -> eventLoop.execute(goOn));
+    waits.until(index, () -> eventLoop.execute(resume));
     return listener;
   }
 
@@ -320,7 +320,7 @@ final class AuthInterceptor implements ServerInterceptor {
 
     private ServerCall.@Nullable Listener<Q> listener;
 
-    void goOn(ServerCall.Listener<Q> real) {
+    void resume(ServerCall.Listener<Q> real) {
       while (!early.isEmpty()) {
         early.remove().accept(real);
       }

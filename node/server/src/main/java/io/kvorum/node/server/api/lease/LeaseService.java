@@ -244,7 +244,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       @Override
       protected Outcome read(ReadView view, ResponseBudget room) {
         // At the limit of leases this still fits in the least room that the pool leaves.
-        if (!room.maybeTake(lessor.size() * LEASE_BYTES / 3)) {
+        if (!room.tryAcquire(lessor.size() * LEASE_BYTES / 3)) {
           return new Outcome.AnswerTooLarge();
         }
         found = tenant == null ? listedAfter(arrivedNanos) : listOf(tenant, view);

@@ -84,7 +84,7 @@ final class Delivery {
       var _ = writeFrom(live, SLICE_BYTES - bytes);
     } finally {
       if (!waiting.isEmpty()) {
-        goOnLater();
+        resumeLater();
       }
     }
   }
@@ -108,7 +108,7 @@ final class Delivery {
     return bytes;
   }
 
-  private void goOnLater() {
+  private void resumeLater() {
     if (eventLoop instanceof EventLoop loop) {
       // A scheduled task runs after the loop's I/O. A plain task would run before it.
       Timers.forClient(loop, 0, TimeUnit.MILLISECONDS, this::requestSlice);

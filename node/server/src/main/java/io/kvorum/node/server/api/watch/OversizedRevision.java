@@ -54,7 +54,7 @@ final class OversizedRevision {
   boolean maybeCollect(List<SharedEvent> part, boolean previousWanted) {
     for (SharedEvent shared : part) {
       EncodedEvent event = shared.encoded(previousWanted);
-      if (!memory.maybeTake(EVENT_BYTES + event.size())) {
+      if (!memory.tryAcquire(EVENT_BYTES + event.size())) {
         return false;
       }
       collected.add(event);

@@ -40,7 +40,7 @@ final class SharedHash {
   ///
   /// @param wanted the revision to hash, or 0 if any recent one will do
   /// @param compacted the current compact revision
-  synchronized boolean maybeTake(MemberId member, long wanted, long compacted, long nowNanos) {
+  synchronized boolean tryClaim(MemberId member, long wanted, long compacted, long nowNanos) {
     return (wanted == 0 || wanted == revision)
         && compacted == compactRevision
         && !result.isCompletedExceptionally()

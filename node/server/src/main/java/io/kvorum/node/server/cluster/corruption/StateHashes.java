@@ -80,7 +80,7 @@ public final class StateHashes implements AutoCloseable {
       boolean isFull = scope.equals(HashScope.ALL);
       if (isFull
           && latest != null
-          && latest.maybeTake(asker, revision, compacted, System.nanoTime())) {
+          && latest.tryClaim(asker, revision, compacted, System.nanoTime())) {
         return latest;
       }
       var hash = new SharedHash(revision > 0 ? revision : view.revision(), compacted, asker);

@@ -241,7 +241,7 @@ final class V2KeysHandler extends BufferedBody {
                   String text =
                       outcome instanceof Outcome.V2Done done ? V2EventJson.event(done.event()) : "";
                   // A directory has its memory already. A single value is never too large.
-                  if (memory.needed() > 0 || memory.isUnused() || memory.maybeTake(text.length())) {
+                  if (memory.needed() > 0 || memory.isUnused() || memory.tryAcquire(text.length())) {
                     inTurn(() -> read(get, outcome, text));
                   } else {
                     memory.await(
@@ -300,7 +300,7 @@ final class V2KeysHandler extends BufferedBody {
         watching = false;
         // Unlike a live event, this one is not shared, so it is not kept while the watch waits.
         String text = V2EventJson.event(event);
-        if (memory.isUnused() || memory.maybeTake(text.length())) {
+        if (memory.isUnused() || memory.tryAcquire(text.length())) {
           long next = event.index() + 1;
           beginReply(index);
           ending = !watch.stream();
@@ -365,7 +365,7 @@ final class V2KeysHandler extends BufferedBody {
     V2Event next = waiting.poll();
     if (next != null) {
       writing = true;
-      if (memory.maybeTake(V2Inbox.bytes(next))) {
+      if (memory.tryAcquire(V2Inbox.bytes(next))) {
         write(V2EventJson.event(next), this::writeNext);
       } else {
         memory.await(

@@ -18,28 +18,28 @@ final class SharedHashTest {
 
   @Test
   void eachMember_getsItOnce_soAConfirmationReadsAgain() {
-    assertThat(hash.maybeTake(FIRST, REVISION, COMPACTED, 0)).isFalse();
-    assertThat(hash.maybeTake(SECOND, REVISION, COMPACTED, 0)).isTrue();
-    assertThat(hash.maybeTake(SECOND, REVISION, COMPACTED, 0)).isFalse();
-    assertThat(hash.maybeTake(THIRD, 0, COMPACTED, 0)).isTrue();
+    assertThat(hash.tryClaim(FIRST, REVISION, COMPACTED, 0)).isFalse();
+    assertThat(hash.tryClaim(SECOND, REVISION, COMPACTED, 0)).isTrue();
+    assertThat(hash.tryClaim(SECOND, REVISION, COMPACTED, 0)).isFalse();
+    assertThat(hash.tryClaim(THIRD, 0, COMPACTED, 0)).isTrue();
   }
 
   @Test
   void otherRevisions_needAnotherHash() {
-    assertThat(hash.maybeTake(SECOND, REVISION + 1, COMPACTED, 0)).isFalse();
-    assertThat(hash.maybeTake(SECOND, 0, COMPACTED + 1, 0)).isFalse();
+    assertThat(hash.tryClaim(SECOND, REVISION + 1, COMPACTED, 0)).isFalse();
+    assertThat(hash.tryClaim(SECOND, 0, COMPACTED + 1, 0)).isFalse();
   }
 
   @Test
   void finishedHash_lastsTenTimesAsLongAsItTook() {
     hash.computed(100, 105);
-    assertThat(hash.maybeTake(SECOND, 0, COMPACTED, 154)).isTrue();
-    assertThat(hash.maybeTake(THIRD, 0, COMPACTED, 155)).isFalse();
+    assertThat(hash.tryClaim(SECOND, 0, COMPACTED, 154)).isTrue();
+    assertThat(hash.tryClaim(THIRD, 0, COMPACTED, 155)).isFalse();
   }
 
   @Test
   void failedHash_isNotShared() {
     hash.result.completeExceptionally(new IllegalStateException("too many requests"));
-    assertThat(hash.maybeTake(SECOND, 0, COMPACTED, 0)).isFalse();
+    assertThat(hash.tryClaim(SECOND, 0, COMPACTED, 0)).isFalse();
   }
 }
