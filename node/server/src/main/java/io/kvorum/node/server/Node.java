@@ -26,7 +26,7 @@ import io.kvorum.node.server.listener.ClientPorts;
 import io.kvorum.node.server.member.Member;
 import io.kvorum.node.server.pipeline.MemberEvents;
 import io.kvorum.node.server.takeover.Takeover;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.logging.RateLimitedLog;
 import io.kvorum.node.transport.port.EarlySockets;
 import io.kvorum.node.transport.port.EventLoops;
@@ -362,7 +362,7 @@ final class Node {
     }
 
     @Override
-    public void readServed(long nanos, Share client, Supplier<String> request) {
+    public void readServed(long nanos, Flow client, Supplier<String> request) {
       if (nanos > config.slowApply().toNanos()) {
         tookTooLong(client.addTo(slowReads.atWarn()), nanos, config.slowApply())
             .addKeyValue("prefix", "read-only range ")

@@ -39,7 +39,7 @@ import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.transport.http.HttpCall;
 import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.limits.ClientMemory;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Loopback;
 import java.io.IOException;
@@ -470,7 +470,7 @@ public final class LocalCluster implements AutoCloseable {
     public void batchApplied(int entries, long nanos) {}
 
     @Override
-    public void readServed(long nanos, Share client, Supplier<String> request) {}
+    public void readServed(long nanos, Flow client, Supplier<String> request) {}
 
     @Override
     public void stopping(StopReason reason) {

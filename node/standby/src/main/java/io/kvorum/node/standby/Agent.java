@@ -344,7 +344,7 @@ public final class Agent {
     } else if (queue != null && queue.continues(revision)) {
       state.isWatching = true;
     } else if (KeyComparison.isCompacted(source(), revision)) {
-      // A new import replaces the standby, so all keys are checked before it is asked for.
+      // A new import replaces the standby, so all keys are checked before asking for one.
       if (copier().findsCommonOrigin(revision, state.resignedRevision == revision)) {
         lacksChanges(revision);
       }

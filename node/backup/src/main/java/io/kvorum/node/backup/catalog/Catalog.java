@@ -151,7 +151,7 @@ public final class Catalog {
 
   /// A backup's manifest, or else the draft that took its number. That has no hash.
   public Optional<BackupManifest> manifestOrDraft(BackupName name) {
-    // A store that continues a survivor's unmatched copy may still lack the writes of the chains.
+    // A store that continues a survivor's copy outside the chains may still lack their writes.
     if (name.chain() == BackupName.NO_CHAIN
         && Stream.concat(backups.stream(), orphans().stream())
             .anyMatch(other -> other.chain() != BackupName.NO_CHAIN)) {

@@ -7,7 +7,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
 import io.kvorum.node.transport.limits.ClientMemory;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.limits.StreamShares;
 import java.util.HashMap;
 import java.util.Map;
@@ -90,7 +90,7 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
   final class Client {
     private final ServerCall<RawMessage, RawMessage> call;
     private final CallerCredentials identity;
-    private final Share share = memory.currentShare();
+    private final Flow flow = memory.currentFlow();
     private int open;
     private int requested = 1;
     private boolean headersSent;
@@ -110,7 +110,7 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
         return;
       }
       if (open++ == 0) {
-        shares.count(share, 1);
+        shares.count(flow, 1);
       }
       dependencies.metrics().renewalsAsked.increment();
       line(identity).renew(lease, this);
@@ -126,7 +126,7 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
       if (requested > 0 || ended || !call.isReady()) {
         return;
       }
-      int limit = open == 0 ? 1 : Math.min(MAX_OPEN, shares.partOf(MAX_OPEN_OF_ALL, share));
+      int limit = open == 0 ? 1 : Math.min(MAX_OPEN, shares.partOf(MAX_OPEN_OF_ALL, flow));
       if (open < limit) {
         // It doubles, so that thousands of quiet streams cannot each send a batch at once.
         requested = Math.clamp(Math.min(open, limit / 8), 1, READ_AT_ONCE);
@@ -139,7 +139,7 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
         return;
       }
       if (--open == 0) {
-        shares.count(share, -1);
+        shares.count(flow, -1);
       }
       if (!headersSent) {
         headersSent = true;
@@ -164,7 +164,7 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
 
     void left() {
       if (!ended && open > 0) {
-        shares.count(share, -1);
+        shares.count(flow, -1);
       }
       ended = true;
     }

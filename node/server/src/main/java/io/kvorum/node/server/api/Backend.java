@@ -7,7 +7,7 @@ import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.transport.limits.ClientMemory;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -51,5 +51,5 @@ public interface Backend {
   @Nullable AuditLog audit();
 
   /// Reports how long a read of keys took, so that a slow one is logged.
-  void readServed(long nanos, Share client, Supplier<String> request);
+  void readServed(long nanos, Flow client, Supplier<String> request);
 }

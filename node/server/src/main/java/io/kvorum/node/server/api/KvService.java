@@ -235,7 +235,7 @@ public final class KvService implements BindableService {
           @Override
           void served() {
             backend.readServed(
-                System.nanoTime() - beganNanos, share(), () -> "read-only transaction");
+                System.nanoTime() - beganNanos, flow(), () -> "read-only transaction");
           }
 
           @Override

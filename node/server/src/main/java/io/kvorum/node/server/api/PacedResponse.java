@@ -156,7 +156,7 @@ final class PacedResponse {
           resume();
         });
       } else {
-        Protection.SLOW_CLIENT.record(call.share(), "the rest of its response is compacted");
+        Protection.SLOW_CLIENT.record(call.flow(), "the rest of its response is compacted");
         ApiError error = ApiErrors.of(new Outcome.RevisionCompacted(from.compactRevision()));
         call.connection.execute(() -> {
           end();

@@ -91,7 +91,7 @@ final class RangeCall extends ViewRead<EncodedRange> {
   void served() {
     long nanos = System.nanoTime() - beganNanos;
     backend.counters().rangesAnswered.took(nanos);
-    backend.readServed(nanos, share(), this::describe);
+    backend.readServed(nanos, flow(), this::describe);
   }
 
   @Override

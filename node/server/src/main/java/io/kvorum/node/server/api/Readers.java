@@ -3,7 +3,7 @@ package io.kvorum.node.server.api;
 import io.kvorum.node.transport.limits.Amounts;
 import io.kvorum.node.transport.limits.FairQueue;
 import io.kvorum.node.transport.limits.Permit;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.port.LoopRounds;
 import java.util.ArrayDeque;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -26,7 +26,7 @@ public final class Readers implements AutoCloseable {
   private final Pool usual;
   private final Pool spare;
 
-  private record Read(Share share, Permit.Queued queued, Runnable work) {}
+  private record Read(Flow flow, Permit.Queued queued, Runnable work) {}
 
   public Readers(String name, int count) {
     this(name, count, System::nanoTime, LoopRounds::threadCpuNanos);
@@ -45,8 +45,8 @@ public final class Readers implements AutoCloseable {
   public boolean offer(Permit permit, long requestBytes, Runnable work) {
     Permit.Queued queued = usual.threads.isShutdown() ? null : permit.maybeQueue(requestBytes);
     if (queued != null) {
-      (usual.isTakenByOthers(permit.share()) ? spare : usual)
-          .add(new Read(permit.share(), queued, work));
+      (usual.isTakenByOthers(permit.flow()) ? spare : usual)
+          .add(new Read(permit.flow(), queued, work));
     }
     return queued != null;
   }
@@ -64,7 +64,7 @@ public final class Readers implements AutoCloseable {
     /// These go first, because they only free what they hold.
     private final ArrayDeque<Read> cancelled = new ArrayDeque<>();
 
-    /// The waiting and running reads, by [Share#group].
+    /// The waiting and running reads, by [Flow#group].
     private final Amounts open = new Amounts();
 
     Pool(String name, int count) {
@@ -80,19 +80,19 @@ public final class Readers implements AutoCloseable {
       threads.allowCoreThreadTimeOut(true);
     }
 
-    synchronized boolean isTakenByOthers(Share share) {
-      return open.total() >= threads.getCorePoolSize() && open.of(share.group()) == 0;
+    synchronized boolean isTakenByOthers(Flow flow) {
+      return open.total() >= threads.getCorePoolSize() && open.of(flow.group()) == 0;
     }
 
     synchronized void add(Read read) {
-      open.add(read.share().group(), 1);
-      queue.add(read.share(), read);
+      open.add(read.flow().group(), 1);
+      queue.add(read.flow(), read);
       read.queued().onCancel(() -> hasten(read));
       threads.execute(this::readNext);
     }
 
     private synchronized void hasten(Read read) {
-      if (queue.cancel(read.share(), read)) {
+      if (queue.cancel(read.flow(), read)) {
         cancelled.add(read);
       }
     }
@@ -111,9 +111,9 @@ public final class Readers implements AutoCloseable {
       } finally {
         long limit = MAX_TIME_PER_CPU * (cpuNanos.getAsLong() - cpuAtStart);
         synchronized (this) {
-          open.add(read.share().group(), -1);
+          open.add(read.flow().group(), -1);
           if (!isCancelled) {
-            queue.spent(read.share(), Math.min(nanos.getAsLong() - began, limit));
+            queue.spent(read.flow(), Math.min(nanos.getAsLong() - began, limit));
           }
         }
       }

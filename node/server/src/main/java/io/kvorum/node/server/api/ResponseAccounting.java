@@ -44,7 +44,7 @@ public record ResponseAccounting(ClientMemory account) implements ServerIntercep
     Counted(ServerCall<Q, S> call, ClientMemory account) {
       super(call);
       this.account = account;
-      memory = account.current().permit(account.currentShare());
+      memory = account.current().permit(account.currentFlow());
     }
 
     @Override

@@ -10,7 +10,7 @@ import io.kvorum.node.server.pipeline.PendingCall;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.ConnectionMemory;
 import io.kvorum.node.transport.limits.Permit;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.rpc.ApiError;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +23,7 @@ public abstract class UnaryCall<T> extends PendingCall {
   /// The connection that the call came by.
   protected final ConnectionMemory connection;
 
-  private final Share share;
+  private final Flow flow;
 
   /// The call's permit. It is closed when the call ends.
   protected final Permit memory;
@@ -35,25 +35,25 @@ public abstract class UnaryCall<T> extends PendingCall {
   private long readDeadlineNanos;
 
   protected UnaryCall(Backend backend, StreamObserver<T> client) {
-    this(backend, client, backend.memory().current(), backend.memory().currentShare());
+    this(backend, client, backend.memory().current(), backend.memory().currentFlow());
   }
 
   /// A call that has not come by gRPC. The subclass sends its response and its errors.
   protected UnaryCall(Backend backend, ConnectionMemory connection) {
-    this(backend, null, connection, connection.share());
+    this(backend, null, connection, connection.flow());
   }
 
   private UnaryCall(
       Backend backend,
       @Nullable StreamObserver<T> client,
       ConnectionMemory connection,
-      Share share) {
+      Flow flow) {
     this.backend = backend;
     this.client = client;
     this.connection = connection;
-    this.share = share;
+    this.flow = flow;
     this.audit = backend.audit() == null ? null : AuditedCall.KEY.get();
-    this.memory = connection.permit(share);
+    this.memory = connection.permit(flow);
     if (client != null && !(client instanceof ServerCallStreamObserver)) {
       // A lock must be able to remove its key.
       memory.admit();
@@ -61,13 +61,13 @@ public abstract class UnaryCall<T> extends PendingCall {
   }
 
   /// Whose turn the call takes.
-  public Share share() {
-    return share;
+  public Flow flow() {
+    return flow;
   }
 
   @Override
   protected Object group() {
-    return share.group();
+    return flow.group();
   }
 
   @Override

@@ -117,7 +117,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   /// One chunk of a connection's input can hold a thousand requests for a large value.
   private void serveInTurn() {
     if (CurrentExecutor.orImmediate() instanceof EventLoop loop) {
-      LoopRounds.ofClients(loop).take(share(), this::serve);
+      LoopRounds.ofClients(loop).take(flow(), this::serve);
     } else {
       serve();
     }

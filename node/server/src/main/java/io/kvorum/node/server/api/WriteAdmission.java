@@ -275,14 +275,14 @@ public final class WriteAdmission {
 
     /// Counts a rejection by another limit than `--max-request-bytes`, which etcd has too.
     private ApiError recorded(ApiError error) {
-      Protection.REQUEST_SIZE.record(call.share(), error.text());
+      Protection.REQUEST_SIZE.record(call.flow(), error.text());
       return error;
     }
 
     private boolean maybeEstimate(Command command) {
       if (command instanceof Command.Put put && !put.ignoreValue() && !put.previousWanted()) {
         var cost = new WriteCost(WriteCost.Kind.storing(quotaCost), entry.length, quotaCost, 0, 0);
-        ticket = new WriteScheduler.Ticket<>(this, call.share(), cost);
+        ticket = new WriteScheduler.Ticket<>(this, call.flow(), cost);
         return true;
       }
       try (ReadView view = backend.retainView()) {
@@ -295,7 +295,7 @@ public final class WriteAdmission {
 
     private void estimate(Command command, ReadView view) {
       WriteCost cost = WriteCost.of(command, entry.length, view, state == State.MEASURING);
-      ticket = new WriteScheduler.Ticket<>(this, call.share(), cost);
+      ticket = new WriteScheduler.Ticket<>(this, call.flow(), cost);
     }
 
     private void measureOn(Readers readers) {
@@ -367,7 +367,7 @@ public final class WriteAdmission {
         case STARTS -> proposeAll(List.of(this));
         case WAITS_IN_QUEUE -> {}
         case WAITS_FOR_SPACE ->
-            Protection.SPACE_WAIT.record(call.share(), "a write waits for space");
+            Protection.SPACE_WAIT.record(call.flow(), "a write waits for space");
       }
     }
 

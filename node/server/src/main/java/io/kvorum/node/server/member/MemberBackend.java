@@ -32,7 +32,7 @@ import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.transport.limits.ClientMemory;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.rpc.ApiError;
 import java.util.Optional;
 import java.util.Set;
@@ -118,7 +118,7 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
   }
 
   @Override
-  public void readServed(long nanos, Share client, Supplier<String> request) {
+  public void readServed(long nanos, Flow client, Supplier<String> request) {
     parts.events().readServed(nanos, client, request);
   }
 

@@ -1,7 +1,7 @@
 package io.kvorum.node.server.pipeline;
 
 import io.kvorum.node.datadir.StopReason;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import java.util.function.Supplier;
 
 /// What a member reports to its process. The stages call it, so its methods must not block.
@@ -19,7 +19,7 @@ public interface MemberEvents {
   /// A read of keys was answered, this long after it arrived. Called from any thread.
   ///
   /// @param request describes the read for the log
-  void readServed(long nanos, Share client, Supplier<String> request);
+  void readServed(long nanos, Flow client, Supplier<String> request);
 
   /// The member must stop. The process closes it and exits with the reason's code. Called once.
   void stopping(StopReason reason);

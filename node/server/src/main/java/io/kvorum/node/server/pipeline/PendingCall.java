@@ -60,7 +60,7 @@ public abstract class PendingCall implements Caller {
     return permit == null || queued != null;
   }
 
-  /// The [io.kvorum.node.transport.limits.Share#group] in whose turn it is answered.
+  /// The [io.kvorum.node.transport.limits.Flow#group] in whose turn it is answered.
   protected Object group() {
     return "";
   }

@@ -5,7 +5,7 @@ import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Answers;
 import io.kvorum.node.core.replica.Caller;
 import io.kvorum.node.core.replica.Replica;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.port.LoopRounds;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.EventExecutor;
@@ -60,7 +60,7 @@ final class ResponseBatch implements Answers {
     if (eventLoop instanceof EventLoop) {
       eventLoop.execute(() ->
           LoopRounds.ofResponses(eventLoop)
-              .take(Share.of(calls.getFirst().group()), () -> runSlice(eventLoop, calls)));
+              .take(Flow.of(calls.getFirst().group()), () -> runSlice(eventLoop, calls)));
     } else {
       eventLoop.execute(() -> runSlice(eventLoop, calls));
     }

@@ -6,7 +6,7 @@ import io.grpc.Context;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.ConnectionMemory;
 import io.kvorum.node.transport.limits.Permit;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
@@ -89,10 +89,10 @@ final class ReadersTest {
   }
 
   private void offer(Readers readers, String client, Runnable read) {
-    assertThat(readers.offer(memory.current().permit(Share.of(client)), 0, read)).isTrue();
+    assertThat(readers.offer(memory.current().permit(Flow.of(client)), 0, read)).isTrue();
   }
 
   private Permit of(String user) {
-    return memory.current().permit(Share.ofUser(user, "", new Object()));
+    return memory.current().permit(Flow.ofUser(user, "", new Object()));
   }
 }

@@ -16,7 +16,7 @@ import io.kvorum.node.core.replica.ApplyWork;
 import io.kvorum.node.core.replica.Caller;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.datadir.StopReason;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.netty.channel.EventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.local.LocalIoHandler;
@@ -164,7 +164,7 @@ final class ApplyStageTest implements StateObserver, MemberEvents {
   public void batchApplied(int entries, long nanos) {}
 
   @Override
-  public void readServed(long nanos, Share client, Supplier<String> request) {}
+  public void readServed(long nanos, Flow client, Supplier<String> request) {}
 
   @Override
   public void stopping(StopReason reason) {}

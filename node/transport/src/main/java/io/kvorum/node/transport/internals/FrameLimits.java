@@ -177,7 +177,7 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
       var raised = new Http2Settings().maxConcurrentStreams(allowedStreams);
       var _ = encoder.writeSettings(ctx, raised, ctx.newPromise());
     } else if (connection.numActiveStreams() == allowedStreams) {
-      Protection.STREAMS.record(account.share(), "its further calls wait until open ones end");
+      Protection.STREAMS.record(account.flow(), "its further calls wait until open ones end");
     }
   }
 

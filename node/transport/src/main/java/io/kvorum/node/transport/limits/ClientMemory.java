@@ -70,7 +70,7 @@ public final class ClientMemory {
   /// What tells the work that has got memory in the current [#change].
   private final List<Runnable> granted = new ArrayList<>();
 
-  /// The reserved and unsent bytes, by [Share#group].
+  /// The reserved and unsent bytes, by [Flow#group].
   private final Amounts inTransit = new Amounts();
 
   /// The queued work of cancelled calls, by [ConnectionMemory#sender].
@@ -143,9 +143,9 @@ public final class ClientMemory {
   }
 
   /// The share of the current gRPC call.
-  public Share currentShare() {
-    Share share = Share.OF_CALL.get();
-    return share == null ? current().share() : share;
+  public Flow currentFlow() {
+    Flow flow = Flow.OF_CALL.get();
+    return flow == null ? current().flow() : flow;
   }
 
   /// The pool at one moment. The first three are in bytes.
@@ -212,7 +212,7 @@ public final class ClientMemory {
         !connection.isGone
             && (isFree(connection, bytes)
                 || ((wasGranted || queue.size() == 0) && fits(bytes) && !hasItsShare(connection))
-                || fitsReserve(work.share, bytes));
+                || fitsReserve(work.flow, bytes));
     if (taken) {
       take(work, bytes);
     }
@@ -225,13 +225,13 @@ public final class ClientMemory {
 
   /// Whatever the heaviest tenant and callers without a user hold, the other users together may
   /// have an eighth of the room. So they do not wait until those clients read.
-  private boolean fitsReserve(Share share, long bytes) {
-    if (!share.isAuthenticated()) {
+  private boolean fitsReserve(Flow flow, long bytes) {
+    if (!flow.isAuthenticated()) {
       return false;
     }
-    Object heaviest = inTransit.largestExcept(Share.ANONYMOUS);
-    long ofUsers = inTransit.total() - inTransit.of(Share.ANONYMOUS);
-    long exempt = ofUsers == 0 || heaviest.equals(share.group()) ? 0 : inTransit.of(heaviest);
+    Object heaviest = inTransit.largestExcept(Flow.ANONYMOUS);
+    long ofUsers = inTransit.total() - inTransit.of(Flow.ANONYMOUS);
+    long exempt = ofUsers == 0 || heaviest.equals(flow.group()) ? 0 : inTransit.of(heaviest);
     return ofUsers - exempt + bytes <= room() / 8;
   }
 
@@ -253,7 +253,7 @@ public final class ClientMemory {
     ConnectionMemory connection = work.connection;
     connection.reservedForChunks += work.isForChunks ? bytes : 0;
     connection.reserved += bytes;
-    inTransit.add(work.share.group(), bytes);
+    inTransit.add(work.flow.group(), bytes);
     reserved += bytes;
     Invariant.check(connection.reserved >= 0, "memory is given back once", bytes);
   }
@@ -264,7 +264,7 @@ public final class ClientMemory {
   }
 
   void enqueue(Permit permit) {
-    if (!permit.connection.isGone && fitsReserve(permit.share, permit.wanted())) {
+    if (!permit.connection.isGone && fitsReserve(permit.flow, permit.wanted())) {
       take(permit, permit.wanted());
       granted.add(permit.grant(permit.wanted()));
     } else if (!permit.connection.isGone) {
@@ -272,7 +272,7 @@ public final class ClientMemory {
       if (mustStandAside(permit)) {
         parked.add(permit);
       } else {
-        queue.add(permit.share, permit);
+        queue.add(permit.flow, permit);
       }
     }
   }
@@ -292,13 +292,13 @@ public final class ClientMemory {
   private void maybeUnpark(Permit permit) {
     if (!mustStandAside(permit)) {
       parked.remove(permit);
-      queue.add(permit.share, permit);
+      queue.add(permit.flow, permit);
     }
   }
 
   void dequeue(Permit permit) {
     if (waiting.remove(permit) && !parked.remove(permit)) {
-      queue.cancel(permit.share, permit);
+      queue.cancel(permit.flow, permit);
     }
   }
 
@@ -309,7 +309,7 @@ public final class ClientMemory {
       change.run();
       for (Permit next = queue.peek(); next != null; next = queue.peek()) {
         if (mustStandAside(next)) {
-          queue.cancel(next.share, next);
+          queue.cancel(next.flow, next);
           parked.add(next);
           continue;
         }
@@ -428,7 +428,7 @@ public final class ClientMemory {
       // Only its own sender pays for cancelled work.
       if (!connection.isGone
           && keptNow > FREE_BYTES
-          && !admits(connection.sender(connection.share()))
+          && !admits(connection.sender(connection.flow()))
           && isOverrun(allKept())) {
         close(
             connection,
@@ -471,7 +471,7 @@ public final class ClientMemory {
     kept += keptNow - connection.reportedKept;
     unsent += unsentNow - connection.reportedUnsent;
     inTransit.add(connection.reportedGroup, -connection.reportedUnsent);
-    connection.reportedGroup = connection.share().group();
+    connection.reportedGroup = connection.flow().group();
     inTransit.add(connection.reportedGroup, unsentNow);
     connection.reportedKept = keptNow;
 
@@ -486,7 +486,7 @@ public final class ClientMemory {
 
   private void close(ConnectionMemory connection, Protection protection, String why) {
     protection.record(
-        connection.share(),
+        connection.flow(),
         "its connection is closed: it holds %d KiB of the pool's %d MiB, and %s; fix that client or raise the memory limit"
             .formatted(
                 (connection.reportedKept + connection.inTransit()) >> 10, capacity >> 20, why));

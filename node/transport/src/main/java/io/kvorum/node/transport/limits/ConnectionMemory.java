@@ -60,13 +60,13 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   final ClientMemory memory;
   private final @Nullable Channel channel;
 
-  private final Share alone = Share.of(this);
-  private final Share anonymous;
+  private final Flow alone = Flow.of(this);
+  private final Flow anonymous;
 
   /// The share of the last call with an authenticated user.
-  private volatile @Nullable Share authenticated;
+  private volatile @Nullable Flow authenticated;
 
-  private volatile Share share;
+  private volatile Flow flow;
 
   private volatile long largestHeadBytes;
 
@@ -102,7 +102,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   long reservedForChunks;
   long reportedKept;
 
-  /// The [Share#group] for which `reportedUnsent` counts.
+  /// The [Flow#group] for which `reportedUnsent` counts.
   Object reportedGroup = "";
 
   volatile long reportedUnsent;
@@ -112,12 +112,12 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   ConnectionMemory(ClientMemory memory, @Nullable Channel channel) {
     this.memory = memory;
     this.channel = channel;
-    anonymous = Share.ofAddress(remote(), this);
-    share = anonymous;
+    anonymous = Flow.ofAddress(remote(), this);
+    flow = anonymous;
   }
 
   /// A call's authenticated tenant or user, else its address. A new connection does not change it.
-  Object sender(Share ofCall) {
+  Object sender(Flow ofCall) {
     return (ofCall.isAuthenticated() ? ofCall : anonymous).owner();
   }
 
@@ -128,32 +128,32 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
 
   /// Whose turn it takes to read this connection: that of its calls' owner. It is its address's
   /// until one is known, and if there are several, as behind a proxy. Thread-safe.
-  public Share share() {
-    return share;
+  public Flow flow() {
+    return flow;
   }
 
   /// Notes a call while auth is off, and returns its share.
-  public Share calledWithoutAuth() {
-    share = alone;
+  public Flow calledWithoutAuth() {
+    flow = alone;
     return alone;
   }
 
   /// Notes a call while auth is on, and returns its share.
   ///
   /// @param user empty unless it is authenticated
-  public Share calledBy(String user, String tenant) {
-    Share last = authenticated;
+  public Flow calledBy(String user, String tenant) {
+    Flow last = authenticated;
     if (user.isEmpty()) {
-      share = last == null ? anonymous : share;
+      flow = last == null ? anonymous : flow;
       return anonymous;
     }
-    Share next =
+    Flow next =
         last != null && last.user().equals(user) && last.tenant().equals(tenant)
             ? last
-            : Share.ofUser(user, tenant, this);
+            : Flow.ofUser(user, tenant, this);
     authenticated = next;
-    share =
-        last == null || share.user().equals(user) || share.owner().equals(next.owner())
+    flow =
+        last == null || flow.user().equals(user) || flow.owner().equals(next.owner())
             ? next
             : anonymous;
     return next;
@@ -161,11 +161,11 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
 
   /// Returns an empty permit in the connection's share. Thread-safe.
   public Permit permit() {
-    return permit(share);
+    return permit(flow);
   }
 
   /// Returns an empty permit in a call's share. Thread-safe.
-  public Permit permit(Share ofCall) {
+  public Permit permit(Flow ofCall) {
     return new Permit(this, ofCall);
   }
 

@@ -10,14 +10,14 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /// A queue that shares out bytes or time: equally among owners, and each owner's part equally among
-/// its connections. The items of one [Share] keep their order. Cheap items of others overtake
+/// its connections. The items of one [Flow] keep their order. Cheap items of others overtake
 /// costly ones, but not for ever. This is weighted fair queueing (Demers, Keshav and Shenker, 1989)
 /// on two levels. It is not thread-safe.
 public final class FairQueue<T> {
   private final ToLongFunction<T> cost;
 
   /// Each item keeps its share, and so the weak keys of its lanes.
-  private final Level<Level<SequencedMap<T, Share>>> owners = new Level<>();
+  private final Level<Level<SequencedMap<T, Flow>>> owners = new Level<>();
 
   private static final class Lane<C> implements Comparable<Lane<C>> {
     final C content;
@@ -90,9 +90,9 @@ public final class FairQueue<T> {
   }
 
   /// Adds an item that is not in the queue.
-  public void add(Share share, T item) {
-    Invariant.check(lane(share).content.put(item, share) == null, "an item is queued once");
-    lineUp(share, 1);
+  public void add(Flow flow, T item) {
+    Invariant.check(lane(flow).content.put(item, flow) == null, "an item is queued once");
+    lineUp(flow, 1);
   }
 
   /// Returns the item whose turn it is, or null if the queue is empty.
@@ -104,50 +104,50 @@ public final class FairQueue<T> {
   public T remove() {
     owners.chargeFirst();
     owners.first().chargeFirst();
-    Map.Entry<T, Share> first = owners.first().first().pollFirstEntry();
+    Map.Entry<T, Flow> first = owners.first().first().pollFirstEntry();
     lineUp(first.getValue(), -1);
     return first.getKey();
   }
 
   /// Removes an item without counting it, and returns whether it was queued.
-  public boolean cancel(Share share, T item) {
-    boolean wasQueued = lane(share).content.remove(item) != null;
+  public boolean cancel(Flow flow, T item) {
+    boolean wasQueued = lane(flow).content.remove(item) != null;
     if (wasQueued) {
-      lineUp(share, -1);
+      lineUp(flow, -1);
     }
     return wasQueued;
   }
 
   /// Reports what an item has turned out to cost. The next ones are taken to cost the same.
-  public void spent(Share share, long amount) {
-    owner(share).lastSpent = amount;
-    lane(share).lastSpent = amount;
-    lineUp(share, 0);
+  public void spent(Flow flow, long amount) {
+    owner(flow).lastSpent = amount;
+    lane(flow).lastSpent = amount;
+    lineUp(flow, 0);
   }
 
   public int size() {
     return owners.size;
   }
 
-  private Lane<Level<SequencedMap<T, Share>>> owner(Share share) {
-    return owners.lanes.computeIfAbsent(share.owner(), _ -> new Lane<>(new Level<>()));
+  private Lane<Level<SequencedMap<T, Flow>>> owner(Flow flow) {
+    return owners.lanes.computeIfAbsent(flow.owner(), _ -> new Lane<>(new Level<>()));
   }
 
-  private Lane<SequencedMap<T, Share>> lane(Share share) {
-    return owner(share)
+  private Lane<SequencedMap<T, Flow>> lane(Flow flow) {
+    return owner(flow)
         .content
         .lanes
-        .computeIfAbsent(share.connection(), _ -> new Lane<>(LinkedHashMap.newLinkedHashMap(1)));
+        .computeIfAbsent(flow.connection(), _ -> new Lane<>(LinkedHashMap.newLinkedHashMap(1)));
   }
 
-  private void lineUp(Share share, int added) {
-    var owner = owner(share);
-    var lane = lane(share);
+  private void lineUp(Flow flow, int added) {
+    var owner = owner(flow);
+    var lane = lane(flow);
     owner.content.lineUp(lane, added, lane.content.isEmpty() ? 0 : firstCost(lane.content));
     owners.lineUp(owner, added, owner.content.size == 0 ? 0 : firstCost(owner.content.first()));
   }
 
-  private long firstCost(SequencedMap<T, Share> items) {
+  private long firstCost(SequencedMap<T, Flow> items) {
     return cost.applyAsLong(items.firstEntry().getKey());
   }
 }

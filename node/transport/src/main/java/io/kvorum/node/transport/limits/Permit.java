@@ -32,7 +32,7 @@ public final class Permit implements ResponseBudget, AutoCloseable {
   private static final int GROWTH = 4;
 
   final ConnectionMemory connection;
-  final Share share;
+  final Flow flow;
   private final ClientMemory memory;
   private final Context context = Context.current();
   private boolean isAdmitted;
@@ -60,8 +60,8 @@ public final class Permit implements ResponseBudget, AutoCloseable {
   private record Wait(
       long leastBytes, long bytes, Runnable onGrant, @Nullable Runnable onDeadline) {}
 
-  Permit(ConnectionMemory connection, Share share) {
-    this.share = share;
+  Permit(ConnectionMemory connection, Flow flow) {
+    this.flow = flow;
     this.connection = connection;
     this.memory = connection.memory;
   }
@@ -71,7 +71,7 @@ public final class Permit implements ResponseBudget, AutoCloseable {
   /// @param requestBytes the size of the request, if it can be large
   /// @return null if the call is rejected, which is possible only at its first queue
   public @Nullable Queued maybeQueue(long requestBytes) {
-    isAdmitted = isAdmitted || memory.admits(connection.sender(share));
+    isAdmitted = isAdmitted || memory.admits(connection.sender(flow));
     if (!isAdmitted) {
       return null;
     }
@@ -111,7 +111,7 @@ public final class Permit implements ResponseBudget, AutoCloseable {
     @Override
     public void cancelled(Context call) {
       if (!hasEnded.getAndSet(true)) {
-        memory.abandon(connection.sender(share), bytes);
+        memory.abandon(connection.sender(flow), bytes);
         onCancel.run();
       }
     }
@@ -120,7 +120,7 @@ public final class Permit implements ResponseBudget, AutoCloseable {
     public void close() {
       context.removeListener(this);
       if (hasEnded.getAndSet(true)) {
-        memory.abandon(connection.sender(share), -bytes);
+        memory.abandon(connection.sender(flow), -bytes);
       }
     }
   }
@@ -131,8 +131,8 @@ public final class Permit implements ResponseBudget, AutoCloseable {
     return this;
   }
 
-  public Share share() {
-    return share;
+  public Flow flow() {
+    return flow;
   }
 
   public long needed() {
@@ -297,7 +297,7 @@ public final class Permit implements ResponseBudget, AutoCloseable {
   void maybeRecordWait(long nowNanos) {
     if (!isWaitRecorded && nowNanos - sinceNanos >= Protection.NOTICEABLE_WAIT.toNanos()) {
       isWaitRecorded = true;
-      Protection.MEMORY_WAIT.record(share, "a request or response waits for memory");
+      Protection.MEMORY_WAIT.record(flow, "a request or response waits for memory");
     }
   }
 

@@ -10,17 +10,17 @@ public final class StreamShares {
   private final Map<Object, Amounts> owners = new HashMap<>();
 
   /// Counts a stream that has become busy. -1 ends that.
-  public synchronized void count(Share share, int streams) {
-    Amounts connections = owners.computeIfAbsent(share.owner(), _ -> new Amounts());
-    connections.add(share.connection(), streams);
+  public synchronized void count(Flow flow, int streams) {
+    Amounts connections = owners.computeIfAbsent(flow.owner(), _ -> new Amounts());
+    connections.add(flow.connection(), streams);
     if (connections.total() == 0) {
-      owners.remove(share.owner());
+      owners.remove(flow.owner());
     }
   }
 
   /// A busy stream's part of a limit. It may be 0.
-  public synchronized int partOf(int limit, Share share) {
-    Amounts connections = Objects.requireNonNull(owners.get(share.owner()));
-    return (int) (limit / owners.size() / connections.keys() / connections.of(share.connection()));
+  public synchronized int partOf(int limit, Flow flow) {
+    Amounts connections = Objects.requireNonNull(owners.get(flow.owner()));
+    return (int) (limit / owners.size() / connections.keys() / connections.of(flow.connection()));
   }
 }

@@ -1,7 +1,7 @@
 package io.kvorum.node.transport.metrics;
 
 import io.grpc.Status;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.logging.RateLimitedLog;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -34,7 +34,7 @@ final class Callers {
   private static final int MAX_LINES = 10;
   private static final long SLOW_WRITE_MILLIS = 1_000;
 
-  /// By [Share#owner], or by the label `none` or `other`.
+  /// By [Flow#owner], or by the label `none` or `other`.
   private final Map<Object, Counts> tenants = new ConcurrentHashMap<>();
 
   private final RateLimitedLog labels =
@@ -82,7 +82,7 @@ final class Callers {
         .register(registry);
   }
 
-  Counts countsOf(Share client) {
+  Counts countsOf(Flow client) {
     if (client.tenant().isEmpty()) {
       return tenants.computeIfAbsent("none", _ -> new Counts("none"));
     }
@@ -112,7 +112,7 @@ final class Callers {
   }
 
   /// @param writeMillis how long the call took if it is a write, or else 0
-  void ended(Share client, String method, Status status, long writeMillis) {
+  void ended(Flow client, String method, Status status, long writeMillis) {
     if (status.getCode() == Status.Code.RESOURCE_EXHAUSTED
         || status.getCode() == Status.Code.PERMISSION_DENIED
         || "etcdserver: request is too large".equals(status.getDescription())) {

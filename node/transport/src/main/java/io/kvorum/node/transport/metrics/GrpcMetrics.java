@@ -6,7 +6,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.logging.Protection;
 import io.prometheus.metrics.core.datapoints.DistributionDataPoint;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
@@ -121,7 +121,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
   }
 
   /// Notes whose the current call is.
-  public static void calledBy(Share client) {
+  public static void calledBy(Flow client) {
     Call call = CALL.get();
     if (call != null && call.client == null) {
       call.calledBy(client);
@@ -264,7 +264,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
     private final Method method;
     private final long startNanos;
     private volatile @Nullable Status answer;
-    private volatile @Nullable Share client;
+    private volatile @Nullable Flow client;
     private volatile Callers.@Nullable Counts tenant;
     private volatile boolean requested;
 
@@ -274,7 +274,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
       method.started.increment();
     }
 
-    void calledBy(Share caller) {
+    void calledBy(Flow caller) {
       Callers.Counts counts = callers.countsOf(caller);
       counts.calls().increment();
       client = caller;

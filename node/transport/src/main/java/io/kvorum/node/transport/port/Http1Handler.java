@@ -144,7 +144,7 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
     if (rounds.isRoundOver()) {
       queued = true;
       rounds.enqueue(
-          ConnectionMemory.of(ctx.channel()).share(), () -> runQueuedSlice(ctx, message));
+          ConnectionMemory.of(ctx.channel()).flow(), () -> runQueuedSlice(ctx, message));
     } else {
       rounds.runCharged(() -> dispatch(ctx, message));
     }

@@ -68,7 +68,7 @@ final class Http1Input extends ChannelDuplexHandler {
     if (!unread.isEmpty()) {
       isFeeding = true;
       LoopRounds rounds = LoopRounds.ofClients(ctx.executor());
-      ctx.executor().execute(() -> rounds.take(memory.share(), () -> feed(ctx)));
+      ctx.executor().execute(() -> rounds.take(memory.flow(), () -> feed(ctx)));
     } else if (!ended) {
       // Netty's epoll transport throws on a read after the end.
       ctx.read();

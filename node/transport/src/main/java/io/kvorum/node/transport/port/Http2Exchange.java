@@ -149,7 +149,7 @@ final class Http2Exchange implements HttpReply, Http2Requests.Exchange {
       cancelDeadline();
     }
     if (page != null) {
-      LoopRounds.ofClients(loop()).take(memory().share(), page::ask);
+      LoopRounds.ofClients(loop()).take(memory().flow(), page::ask);
     } else {
       handOnInSlices();
     }
@@ -159,7 +159,7 @@ final class Http2Exchange implements HttpReply, Http2Requests.Exchange {
   /// hundreds of costly requests.
   private void handOnInSlices() {
     if (wanted && (ended || !waiting.isEmpty())) {
-      LoopRounds.ofClients(loop()).take(memory().share(), this::handOn);
+      LoopRounds.ofClients(loop()).take(memory().flow(), this::handOn);
     }
   }
 

@@ -2,7 +2,7 @@ package io.kvorum.node.transport.port;
 
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.transport.limits.FairQueue;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.FastThreadLocal;
 import java.lang.management.ManagementFactory;
@@ -41,10 +41,10 @@ public final class LoopRounds {
 
   /// A class, because two time slices with the same work are not equal.
   private static final class Slice {
-    final Share owner;
+    final Flow owner;
     final Runnable work;
 
-    Slice(Share owner, Runnable work) {
+    Slice(Flow owner, Runnable work) {
       this.owner = owner;
       this.work = work;
     }
@@ -93,7 +93,7 @@ public final class LoopRounds {
   /// Runs a time slice and counts its length: now, or in a later round if this one is over.
   ///
   /// @param owner whose share of the time it uses
-  public void take(Share owner, Runnable slice) {
+  public void take(Flow owner, Runnable slice) {
     if (isRoundOver()) {
       enqueue(owner, () -> runCharged(slice));
     } else {
@@ -126,7 +126,7 @@ public final class LoopRounds {
   }
 
   /// Queues a time slice for a later round.
-  void enqueue(Share owner, Runnable slice) {
+  void enqueue(Flow owner, Runnable slice) {
     queue.add(owner, new Slice(owner, slice));
     scheduleRound();
   }

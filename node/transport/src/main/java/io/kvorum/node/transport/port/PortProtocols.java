@@ -139,7 +139,7 @@ final class PortProtocols {
 
     private static void sliceWrites(ChannelHandlerContext ctx) {
       ctx.pipeline()
-          .addBefore(ctx.name(), null, new WriteSlices(ConnectionMemory.of(ctx.channel())::share));
+          .addBefore(ctx.name(), null, new WriteSlices(ConnectionMemory.of(ctx.channel())::flow));
     }
 
     @Override

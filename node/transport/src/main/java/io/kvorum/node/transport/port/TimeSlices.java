@@ -1,7 +1,7 @@
 package io.kvorum.node.transport.port;
 
 import io.kvorum.node.transport.limits.ConnectionMemory;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -28,7 +28,7 @@ public final class TimeSlices extends ChannelDuplexHandler {
 
   private final LongSupplier nanos;
   private final LoopRounds rounds;
-  private final Supplier<Share> share;
+  private final Supplier<Flow> flow;
   private final ArrayDeque<ByteBuf> waiting = new ArrayDeque<>();
   private int chunkBytes = MIN_CHUNK_BYTES;
 
@@ -40,8 +40,8 @@ public final class TimeSlices extends ChannelDuplexHandler {
 
   private long lastPauseNanos;
 
-  TimeSlices(LongSupplier nanos, LoopRounds rounds, Supplier<Share> share) {
-    this.share = share;
+  TimeSlices(LongSupplier nanos, LoopRounds rounds, Supplier<Flow> flow) {
+    this.flow = flow;
     this.rounds = rounds;
     this.nanos = nanos;
   }
@@ -57,7 +57,7 @@ public final class TimeSlices extends ChannelDuplexHandler {
   }
 
   private static TimeSlices of(ChannelHandlerContext ctx, LoopRounds rounds) {
-    return new TimeSlices(System::nanoTime, rounds, ConnectionMemory.of(ctx.channel())::share);
+    return new TimeSlices(System::nanoTime, rounds, ConnectionMemory.of(ctx.channel())::flow);
   }
 
   /// The longest that any connection's input has waited for a time slice, since the last call.
@@ -112,7 +112,7 @@ public final class TimeSlices extends ChannelDuplexHandler {
   private void rest(ChannelHandlerContext ctx) {
     resting = true;
     ctx.channel().config().setAutoRead(false);
-    rounds.enqueue(share.get(), () -> resume(ctx));
+    rounds.enqueue(flow.get(), () -> resume(ctx));
   }
 
   private void resume(ChannelHandlerContext ctx) {

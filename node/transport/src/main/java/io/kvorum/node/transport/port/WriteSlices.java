@@ -1,6 +1,6 @@
 package io.kvorum.node.transport.port;
 
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
@@ -27,10 +27,10 @@ final class WriteSlices extends ChannelOutboundHandlerAdapter {
   /// Bytes passed on since the last pause.
   private int written;
 
-  private final Supplier<Share> share;
+  private final Supplier<Flow> flow;
 
-  WriteSlices(Supplier<Share> share) {
-    this.share = share;
+  WriteSlices(Supplier<Flow> flow) {
+    this.flow = flow;
   }
 
   @Override
@@ -58,7 +58,7 @@ final class WriteSlices extends ChannelOutboundHandlerAdapter {
 
   private void scheduleSlice(ChannelHandlerContext ctx) {
     LoopRounds rounds = LoopRounds.ofResponses(ctx.executor());
-    rounds.enqueue(share.get(), () -> rounds.runCharged(() -> runSlice(ctx)));
+    rounds.enqueue(flow.get(), () -> rounds.runCharged(() -> runSlice(ctx)));
   }
 
   private void runSlice(ChannelHandlerContext ctx) {

@@ -443,10 +443,10 @@ final class ClientMemoryTest {
     ConnectionMemory connection = new Client().of("a").connection;
 
     assertThat(connection.calledBy("", "").isAuthenticated()).isFalse();
-    assertThat(connection.share().tenant()).isEqualTo("a");
+    assertThat(connection.flow().tenant()).isEqualTo("a");
     for (String tenant : List.of("b", "b", "a")) {
       assertThat(connection.calledBy(tenant, tenant).tenant()).isEqualTo(tenant);
-      assertThat(connection.share().isAuthenticated()).isFalse();
+      assertThat(connection.flow().isAuthenticated()).isFalse();
     }
   }
 

@@ -12,9 +12,9 @@ class FairQueueTest {
   @Test
   void tenantWithManyUsersAndConnections_getsOneShare() {
     for (int i = 0; i < 200; i++) {
-      queue.add(Share.ofUser("user" + i, "/loud/", new Object()), "loud");
+      queue.add(Flow.ofUser("user" + i, "/loud/", new Object()), "loud");
     }
-    Share quiet = Share.ofUser("user", "/quiet/", new Object());
+    Flow quiet = Flow.ofUser("user", "/quiet/", new Object());
     List.of("a", "b", "c").forEach(item -> queue.add(quiet, item));
 
     assertThat(Stream.generate(queue::remove).limit(6))
@@ -23,8 +23,8 @@ class FairQueueTest {
 
   @Test
   void connectionsOfOneOwner_takeTurns() {
-    Share first = Share.ofUser("user", "", new Object());
-    Share second = Share.ofUser("user", "", new Object());
+    Flow first = Flow.ofUser("user", "", new Object());
+    Flow second = Flow.ofUser("user", "", new Object());
     List.of("a", "b", "c").forEach(item -> queue.add(first, item));
     List.of("x", "y", "z").forEach(item -> queue.add(second, item));
     queue.cancel(second, "y");
@@ -35,11 +35,11 @@ class FairQueueTest {
 
   @Test
   void newConnection_doesNotClearWhatItsOwnerSpent() {
-    Share old = Share.ofUser("loud", "", new Object());
+    Flow old = Flow.ofUser("loud", "", new Object());
     queue.spent(old, 1_000);
-    queue.add(Share.ofUser("loud", "", new Object()), "loud");
+    queue.add(Flow.ofUser("loud", "", new Object()), "loud");
     queue.add(old, "old");
-    queue.add(Share.ofUser("quiet", "", new Object()), "quiet");
+    queue.add(Flow.ofUser("quiet", "", new Object()), "quiet");
 
     assertThat(queue.remove()).isEqualTo("quiet");
   }

@@ -10,7 +10,7 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.kvorum.node.proto.etcd.KVGrpc;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -31,7 +31,7 @@ final class CallersTest {
     metrics.register(List.of(new KVGrpc.KVImplBase() {}.bindService()));
     var call = metrics.newServerStreamTracer("etcdserverpb.KV/Put", new Metadata());
     call.filterContext(Context.ROOT)
-        .run(() -> GrpcMetrics.calledBy(Share.ofUser("ann", tenant, "10.0.0.1:5")));
+        .run(() -> GrpcMetrics.calledBy(Flow.ofUser("ann", tenant, "10.0.0.1:5")));
     call.inboundWireSize(30);
     call.outboundWireSize(4);
     call.streamClosed(status);

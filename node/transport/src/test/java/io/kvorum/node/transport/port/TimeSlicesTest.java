@@ -2,7 +2,7 @@ package io.kvorum.node.transport.port;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -26,7 +26,7 @@ final class TimeSlicesTest {
 
   private EmbeddedChannel connection(long nanosPerByte) {
     return new EmbeddedChannel(
-        new TimeSlices(clock::get, rounds, () -> Share.of(this)),
+        new TimeSlices(clock::get, rounds, () -> Flow.of(this)),
         new ChannelInboundHandlerAdapter() {
           @Override
           public void channelRead(ChannelHandlerContext ctx, Object message) {
@@ -85,7 +85,7 @@ final class TimeSlicesTest {
     rounds.charge(LoopRounds.ROUND_NANOS);
     for (int slice = 0; slice < 100; slice++) {
       rounds.enqueue(
-          Share.of(slice % 10),
+          Flow.of(slice % 10),
           () -> {
             rounds.charge(LoopRounds.ROUND_NANOS);
             served.add("costly");
@@ -95,7 +95,7 @@ final class TimeSlicesTest {
       loop.runScheduledPendingTasks();
     }
 
-    rounds.take(Share.of("polite"), () -> served.add("cheap"));
+    rounds.take(Flow.of("polite"), () -> served.add("cheap"));
     loop.runScheduledPendingTasks();
 
     assertThat(served.indexOf("cheap")).isEqualTo(25);
@@ -110,8 +110,8 @@ final class TimeSlicesTest {
 
   private int turnsOfAnotherAfter(String client, long nanos, long cpuNanos) {
     var served = new ArrayList<String>();
-    Share own = Share.of(client);
-    Share another = Share.of("beside " + client);
+    Flow own = Flow.of(client);
+    Flow another = Flow.of("beside " + client);
     rounds.enqueue(
         own,
         () -> {

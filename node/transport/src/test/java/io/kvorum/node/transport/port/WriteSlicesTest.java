@@ -3,7 +3,7 @@ package io.kvorum.node.transport.port;
 import static io.kvorum.node.transport.port.WriteSlices.SLICE_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.testkit.Seeds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -23,7 +23,7 @@ final class WriteSlicesTest {
   /// Stands in for TLS and the socket. Only the test starts time slices, since nothing passes it.
   private static final class Wire extends ChannelOutboundHandlerAdapter {
     final EmbeddedChannel connection =
-        new EmbeddedChannel(this, new WriteSlices(() -> Share.of(this)));
+        new EmbeddedChannel(this, new WriteSlices(() -> Flow.of(this)));
     final ByteArrayOutputStream written = new ByteArrayOutputStream();
     int flushed;
 
@@ -90,7 +90,7 @@ final class WriteSlicesTest {
   void slice_waitsForTheNextRound_whenOthersHaveUsedThisOne() {
     var wire = new Wire();
     LoopRounds rounds = LoopRounds.ofResponses(wire.connection.eventLoop());
-    rounds.enqueue(Share.of("other"), () -> rounds.charge(LoopRounds.RESPONSE_ROUND_NANOS));
+    rounds.enqueue(Flow.of("other"), () -> rounds.charge(LoopRounds.RESPONSE_ROUND_NANOS));
     var _ = wire.send(new byte[2 * SLICE_BYTES]);
 
     for (int round = 1; round <= 2; round++) {

@@ -24,7 +24,7 @@ import io.kvorum.node.server.pipeline.StateWaiters;
 import io.kvorum.node.transport.http.HttpCall;
 import io.kvorum.node.transport.internals.CurrentExecutor;
 import io.kvorum.node.transport.limits.ClientMemory;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.metrics.GrpcMetrics;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.Methods;
@@ -254,8 +254,8 @@ final class AuthInterceptor implements ServerInterceptor {
     if (audited != null) {
       audited.identify(caller instanceof ClientIdentity.Known known ? known.identity().user() : "");
     }
-    Share share = shareOf(caller);
-    GrpcMetrics.calledBy(share);
+    Flow flow = flowOf(caller);
+    GrpcMetrics.calledBy(flow);
     ApiError rejection = rejection(call.getMethodDescriptor().getFullMethodName(), caller);
     if (rejection != null) {
       call.close(rejection.status(), new Metadata());
@@ -267,11 +267,11 @@ final class AuthInterceptor implements ServerInterceptor {
     }
     Context context =
         Context.current()
-            .withValues(ClientIdentity.Credentials.KEY, credentials, Share.OF_CALL, share);
+            .withValues(ClientIdentity.Credentials.KEY, credentials, Flow.OF_CALL, flow);
     return Contexts.interceptCall(context, call, headers, next);
   }
 
-  private Share shareOf(ClientIdentity caller) {
+  private Flow flowOf(ClientIdentity caller) {
     Identity identity =
         caller instanceof ClientIdentity.Known known ? known.identity() : Identity.NOBODY;
     Tenant tenant = Access.of(views.accounts(), identity).tenant();

@@ -93,7 +93,7 @@ final class Logins {
     private final AuthenticateRequest request;
     private final StreamObserver<AuthenticateResponse> client;
 
-    /// Keeps the connection and the share on other threads.
+    /// Keeps the connection and the flow on other threads.
     private final Context context = Context.current();
 
     private final int attempt;

@@ -7,7 +7,7 @@ import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveResponse;
 import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.api.OpenStreams;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.limits.StreamShares;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
@@ -36,7 +36,7 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
 
   private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
   private final LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renew;
-  private final Share share;
+  private final Flow flow;
   private final Executor eventLoop;
   private final Backlog backlog;
   private final LongSupplier nanoTime;
@@ -55,14 +55,14 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
 
     private final StreamShares shares = new StreamShares();
 
-    void count(Share share, int busyStreams) {
+    void count(Flow flow, int busyStreams) {
       streams.addAndGet(busyStreams);
-      shares.count(share, busyStreams);
+      shares.count(flow, busyStreams);
     }
 
     /// Without shares, the first few streams would keep all the room for themselves.
-    boolean hasRoomAfter(Share share, int pending) {
-      return pending < Math.min(MAX_PENDING, shares.partOf(MAX_PENDING_OF_ALL, share))
+    boolean hasRoomAfter(Flow flow, int pending) {
+      return pending < Math.min(MAX_PENDING, shares.partOf(MAX_PENDING_OF_ALL, flow))
           && renewals.get() - streams.get() < MAX_PENDING_OF_ALL;
     }
   }
@@ -70,13 +70,13 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
   KeepAlives(
       ServerCallStreamObserver<LeaseKeepAliveResponse> call,
       LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renew,
-      Share share,
+      Flow flow,
       Executor eventLoop,
       Backlog backlog,
       LongSupplier nanoTime) {
     this.call = call;
     this.renew = renew;
-    this.share = share;
+    this.flow = flow;
     this.eventLoop = eventLoop;
     this.backlog = backlog;
     this.nanoTime = nanoTime;
@@ -98,7 +98,7 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
     // A rejection ends the stream, so nothing behind it is renewed.
     requestHeldBack = !renewal.isCompletedExceptionally();
     if (pending.size() == 1) {
-      backlog.count(share, 1);
+      backlog.count(flow, 1);
       answerFinished();
     } else {
       maybeRead();
@@ -137,7 +137,7 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
       backlog.renewals.decrementAndGet();
     }
     if (pending.isEmpty()) {
-      backlog.count(share, -1);
+      backlog.count(flow, -1);
     } else {
       var _ = pending.element().whenComplete((_, _) -> eventLoop.execute(this::answerFinished));
     }
@@ -154,7 +154,7 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
   }
 
   private void maybeRead() {
-    boolean hasRoom = pending.isEmpty() || backlog.hasRoomAfter(share, pending.size());
+    boolean hasRoom = pending.isEmpty() || backlog.hasRoomAfter(flow, pending.size());
     if (requestHeldBack && hasRoom && !ended && call.isReady()) {
       requestHeldBack = false;
       call.request(1);

@@ -36,7 +36,7 @@ import io.kvorum.node.server.api.ViewRead;
 import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.api.lease.LeaderCalls.TimeToLive;
 import io.kvorum.node.transport.internals.CurrentExecutor;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.port.LoopRounds;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.netty.channel.EventLoop;
@@ -302,15 +302,15 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
       StreamObserver<LeaseKeepAliveResponse> client) {
     ClientIdentity.Credentials credentials = ClientIdentity.Credentials.current();
-    Share share = backend.memory().currentShare();
+    Flow flow = backend.memory().currentFlow();
     Context context = Context.current();
     var stream =
         new KeepAlives(
             (ServerCallStreamObserver<LeaseKeepAliveResponse>) client,
             id -> renew(id, credentials, context),
-            share,
+            flow,
             CurrentExecutor.orImmediate() instanceof EventLoop loop
-                ? slice -> loop.execute(() -> LoopRounds.ofResponses(loop).take(share, slice))
+                ? slice -> loop.execute(() -> LoopRounds.ofResponses(loop).take(flow, slice))
                 : CurrentExecutor.orImmediate(),
             backlog,
             System::nanoTime);

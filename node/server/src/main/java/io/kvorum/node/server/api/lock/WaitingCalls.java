@@ -10,7 +10,7 @@ import io.kvorum.node.server.api.OpenStreams;
 import io.kvorum.node.transport.limits.Amounts;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.Permit;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.limits.Upload;
 import io.kvorum.node.transport.rpc.ApiError;
 import java.util.Objects;
@@ -70,15 +70,15 @@ final class WaitingCalls {
     new Running(request, client, work).start(0);
   }
 
-  private synchronized boolean maybeEnter(Share share) {
-    long left = share.isAuthenticated() ? open.of(share.group()) / USED_PER_FREE : 0;
+  private synchronized boolean maybeEnter(Flow flow) {
+    long left = flow.isAuthenticated() ? open.of(flow.group()) / USED_PER_FREE : 0;
     boolean hasRoom = open.total() + left < MAX_CALLS;
-    open.add(share.group(), hasRoom ? 1 : 0);
+    open.add(flow.group(), hasRoom ? 1 : 0);
     return hasRoom;
   }
 
   private synchronized void leave(Running call) {
-    open.add(call.share.group(), -1);
+    open.add(call.flow.group(), -1);
   }
 
   /// One call, which can be ended from outside.
@@ -86,7 +86,7 @@ final class WaitingCalls {
     private final StreamObserver<?> client;
     private final Work work;
     private final Thread thread;
-    private final Share share = Objects.requireNonNullElse(Share.OF_CALL.get(), Share.of(""));
+    private final Flow flow = Objects.requireNonNullElse(Flow.OF_CALL.get(), Flow.of(""));
     private Runnable unregister = () -> {};
 
     /// The status that the client gets if the call is ended from outside.
@@ -98,7 +98,7 @@ final class WaitingCalls {
       queued =
           memory
               .current()
-              .permit(share)
+              .permit(flow)
               .maybeQueue((long) Upload.COPIES * request.getSerializedSize());
       this.client = client;
       this.work = work;
@@ -107,7 +107,7 @@ final class WaitingCalls {
     }
 
     void start(long lease) {
-      if (queued != null && maybeEnter(share)) {
+      if (queued != null && maybeEnter(flow)) {
         unregister = streams.register(lease, this::end);
         thread.start();
         Context.current().addListener(_ -> thread.interrupt(), Runnable::run);

@@ -2,7 +2,7 @@ package io.kvorum.node.server.api.watch;
 
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.server.api.watch.WatchStream.Batch;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.port.LoopRounds;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.EventExecutor;
@@ -70,7 +70,7 @@ final class Delivery {
   /// that arrive one by one get a time slice each.
   private void requestSlice() {
     if (eventLoop instanceof EventLoop) {
-      LoopRounds.ofResponses(eventLoop).take(Share.of(this), this::runSlice);
+      LoopRounds.ofResponses(eventLoop).take(Flow.of(this), this::runSlice);
     } else {
       runSlice();
     }

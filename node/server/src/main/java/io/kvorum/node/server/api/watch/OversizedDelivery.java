@@ -68,7 +68,7 @@ final class OversizedDelivery {
       return true;
     }
     if (at.memory.isTooLarge()) {
-      Protection.RESPONSE_SIZE.record(at.memory.share(), "a revision is too large for its watch");
+      Protection.RESPONSE_SIZE.record(at.memory.flow(), "a revision is too large for its watch");
       watchers.cancelAsCompacted(
           watcher, at.revision() + 1, CancelReason.TOO_WIDE.text(at.revision()));
     } else {

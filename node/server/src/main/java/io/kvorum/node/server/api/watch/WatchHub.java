@@ -12,7 +12,7 @@ import io.kvorum.node.server.pipeline.StageThread;
 import io.kvorum.node.server.pipeline.StateObserver;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.transport.limits.ClientMemory;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.Collections;
 import java.util.List;
@@ -62,7 +62,7 @@ public final class WatchHub implements StateObserver {
   private final Mailbox<Runnable> mailbox = new Mailbox<>(Integer.MAX_VALUE);
   private final AtomicLong queuedBytes = new AtomicLong();
 
-  /// By [Share#group], which each stream keeps.
+  /// By [Flow#group], which each stream keeps.
   private final Map<Object, WatchGroup> groups = Collections.synchronizedMap(new WeakHashMap<>());
 
   /// The memory of create requests in the mailbox.
@@ -248,9 +248,9 @@ public final class WatchHub implements StateObserver {
 
   /// Opens a stream on the connection of the current call.
   WatchStream open(EventExecutor eventLoop, WatchStream.Client client) {
-    Share share = settings.memory().currentShare();
-    WatchGroup group = groups.computeIfAbsent(share.group(), _ -> new WatchGroup(share.isAuthenticated()));
-    var stream = new WatchStream(eventLoop, client, settings.memory().current(), share, group);
+    Flow flow = settings.memory().currentFlow();
+    WatchGroup group = groups.computeIfAbsent(flow.group(), _ -> new WatchGroup(flow.isAuthenticated()));
+    var stream = new WatchStream(eventLoop, client, settings.memory().current(), flow, group);
     counters.watchStreams.increment();
     post(() -> watchers.streams.add(stream));
     return stream;

@@ -5,7 +5,7 @@ import io.kvorum.node.server.api.Login;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.ConnectionMemory;
 import io.kvorum.node.transport.limits.Permit;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ final class WatchStream {
   private final EventExecutor eventLoop;
   private final Client client;
   private final ConnectionMemory connection;
-  final Share share;
+  final Flow flow;
   final WatchGroup group;
   private final AtomicLong pendingBytes = new AtomicLong();
 
@@ -107,9 +107,9 @@ final class WatchStream {
       EventExecutor eventLoop,
       Client client,
       ConnectionMemory connection,
-      Share share,
+      Flow flow,
       WatchGroup group) {
-    this.share = share;
+    this.flow = flow;
     this.group = group;
     this.connection = connection;
     this.memory = permit();
@@ -118,7 +118,7 @@ final class WatchStream {
   }
 
   Permit permit() {
-    return connection.permit(share);
+    return connection.permit(flow);
   }
 
   EventExecutor eventLoop() {

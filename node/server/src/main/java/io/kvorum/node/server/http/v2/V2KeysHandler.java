@@ -416,7 +416,7 @@ final class V2KeysHandler extends BufferedBody {
   private void inTurn(Runnable response) {
     reply
         .loop()
-        .execute(() -> LoopRounds.ofResponses(reply.loop()).take(reply.memory().share(), response));
+        .execute(() -> LoopRounds.ofResponses(reply.loop()).take(reply.memory().flow(), response));
   }
 
   private void internal(ApiError error) {

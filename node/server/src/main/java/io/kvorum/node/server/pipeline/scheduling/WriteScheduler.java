@@ -2,7 +2,7 @@ package io.kvorum.node.server.pipeline.scheduling;
 
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.transport.limits.FairQueue;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.logging.Protection;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -53,7 +53,7 @@ public final class WriteScheduler<T> {
 
   private final long maxBytes;
   private final WritePacer pacer = new WritePacer();
-  private final Map<Key, Flow<T>> flows = new LinkedHashMap<>();
+  private final Map<Key, WriteFlow<T>> flows = new LinkedHashMap<>();
 
   /// What writes on credit may still store in this tick, and their work in flight.
   private final AtomicLong creditBytes = new AtomicLong();
@@ -69,7 +69,7 @@ public final class WriteScheduler<T> {
 
   private record Key(Object owner, WriteCost.Kind kind) {}
 
-  private static final class Flow<T> {
+  private static final class WriteFlow<T> {
     final FairQueue<Ticket<T>> queue = new FairQueue<>(ticket -> ticket.cost.workBytes());
     final Set<Ticket<T>> waiting = new LinkedHashSet<>();
     final WritePacer.Bucket bucket = new WritePacer.Bucket();
@@ -90,7 +90,7 @@ public final class WriteScheduler<T> {
   public static final class Ticket<T> {
     public final T write;
     public final WriteCost cost;
-    private final Share share;
+    private final Flow client;
     private final Key key;
     private boolean isInFlight;
     private long queuedTick;
@@ -101,11 +101,11 @@ public final class WriteScheduler<T> {
     /// Its flow's work in flight when it started.
     private long backlogBytes;
 
-    public Ticket(T write, Share share, WriteCost cost) {
+    public Ticket(T write, Flow client, WriteCost cost) {
       this.write = write;
-      this.share = share;
+      this.client = client;
       this.cost = cost;
-      key = new Key(cost.kind() == WriteCost.Kind.ACCOUNTS ? "" : share.group(), cost.kind());
+      key = new Key(cost.kind() == WriteCost.Kind.ACCOUNTS ? "" : client.group(), cost.kind());
     }
   }
 
@@ -137,7 +137,7 @@ public final class WriteScheduler<T> {
   }
 
   private synchronized Offer schedule(Ticket<T> ticket) {
-    Flow<T> flow = flow(ticket.key);
+    WriteFlow<T> flow = flow(ticket.key);
     if (flow.waiting.isEmpty() && maybeStart(flow, ticket)) {
       return Offer.STARTS;
     }
@@ -155,7 +155,7 @@ public final class WriteScheduler<T> {
   }
 
   private synchronized List<T> finishInFlow(Ticket<T> ticket, long storedBytes, long copiedBytes) {
-    Flow<T> flow = settle(ticket, storedBytes, copiedBytes);
+    WriteFlow<T> flow = settle(ticket, storedBytes, copiedBytes);
     long delayTicks = tick - ticket.startTick;
     if (delayTicks > MAX_DELAY_TICKS) {
       flow.windowBytes =
@@ -172,7 +172,7 @@ public final class WriteScheduler<T> {
 
   /// Takes back a write for which Raft had no room. It starts again later.
   public synchronized void requeue(Ticket<T> ticket) {
-    Flow<T> flow = settle(ticket, 0, 0);
+    WriteFlow<T> flow = settle(ticket, 0, 0);
     flow.isPaused = true;
     enqueue(flow, ticket);
   }
@@ -180,9 +180,9 @@ public final class WriteScheduler<T> {
   /// Removes the waiting writes that match, and returns them.
   public synchronized List<T> removeIf(Predicate<Ticket<T>> matches) {
     var removed = new ArrayList<T>();
-    for (Flow<T> flow : flows.values()) {
+    for (WriteFlow<T> flow : flows.values()) {
       for (Ticket<T> ticket : flow.waiting.stream().filter(matches).toList()) {
-        flow.queue.cancel(ticket.share, ticket);
+        flow.queue.cancel(ticket.client, ticket);
         flow.keptUntilTick = flow.bucket.hasSavings() ? tick + KEPT_TICKS : flow.keptUntilTick;
         removed.add(dequeued(flow, ticket));
       }
@@ -207,7 +207,7 @@ public final class WriteScheduler<T> {
                 && flow.waiting.isEmpty()
                 && flow.bucket.isEmpty()
                 && tick >= flow.keptUntilTick);
-    for (Flow<T> flow : flows.values()) {
+    for (WriteFlow<T> flow : flows.values()) {
       Ticket<T> next = flow.queue.peek();
       flow.bucket.wantedBytes = next == null ? 0 : next.cost.storedBytes();
       flow.isPaused = false;
@@ -229,26 +229,26 @@ public final class WriteScheduler<T> {
     return flows.isEmpty() && creditBytes.get() > MIN_WINDOW_BYTES;
   }
 
-  private Flow<T> flow(Key key) {
-    return flows.computeIfAbsent(key, _ -> new Flow<>());
+  private WriteFlow<T> flow(Key key) {
+    return flows.computeIfAbsent(key, _ -> new WriteFlow<>());
   }
 
-  private void enqueue(Flow<T> flow, Ticket<T> ticket) {
-    flow.queue.add(ticket.share, ticket);
+  private void enqueue(WriteFlow<T> flow, Ticket<T> ticket) {
+    flow.queue.add(ticket.client, ticket);
     flow.waiting.add(ticket);
     ticket.queuedTick = tick;
     creditBytes.set(0);
   }
 
-  private T dequeued(Flow<T> flow, Ticket<T> ticket) {
+  private T dequeued(WriteFlow<T> flow, Ticket<T> ticket) {
     if ((tick - ticket.queuedTick) * TICK_MILLIS > Protection.NOTICEABLE_WAIT.toMillis()) {
-      Protection.WRITE_WAIT.record(ticket.share, "a write has waited for its turn");
+      Protection.WRITE_WAIT.record(ticket.client, "a write has waited for its turn");
     }
     flow.waiting.remove(ticket);
     return ticket.write;
   }
 
-  private void startWaiting(Flow<T> flow, List<T> started) {
+  private void startWaiting(WriteFlow<T> flow, List<T> started) {
     for (Ticket<T> next = flow.queue.peek();
         next != null && maybeStart(flow, next);
         next = flow.queue.peek()) {
@@ -256,7 +256,7 @@ public final class WriteScheduler<T> {
     }
   }
 
-  private boolean maybeStart(Flow<T> flow, Ticket<T> ticket) {
+  private boolean maybeStart(WriteFlow<T> flow, Ticket<T> ticket) {
     WriteCost cost = ticket.cost;
     if (flow.isPaused || !hasRoom(flow, ticket) || !pacer.allows(flow.bucket, cost)) {
       return false;
@@ -273,7 +273,7 @@ public final class WriteScheduler<T> {
     return true;
   }
 
-  private boolean hasRoom(Flow<T> flow, Ticket<T> ticket) {
+  private boolean hasRoom(WriteFlow<T> flow, Ticket<T> ticket) {
     WriteCost cost = ticket.cost;
     if (cost.kind() == WriteCost.Kind.ACCOUNTS) {
       return flow.inFlight < MAX_ADDITIONS;
@@ -289,7 +289,7 @@ public final class WriteScheduler<T> {
     return !hasWindows || flow.bytesInFlight < Math.max(MIN_WINDOW_BYTES, window);
   }
 
-  private Flow<T> settle(Ticket<T> ticket, long storedBytes, long copiedBytes) {
+  private WriteFlow<T> settle(Ticket<T> ticket, long storedBytes, long copiedBytes) {
     if (ticket.isOnCredit) {
       ticket.isOnCredit = false;
       ticket.backlogBytes = bytesOnCredit.getAndAdd(-ticket.cost.workBytes());
@@ -298,13 +298,13 @@ public final class WriteScheduler<T> {
     Invariant.check(ticket.isInFlight, "a write ends after it has started");
     ticket.isInFlight = false;
     WriteCost cost = ticket.cost;
-    Flow<T> flow = flow(ticket.key);
+    WriteFlow<T> flow = flow(ticket.key);
     flow.inFlight--;
     flow.copiesInFlight -= cost.copies();
     flow.bytesInFlight -= cost.workBytes();
     bytesInFlight -= cost.workBytes();
     // A deletion does not wait for space, so its owner's puts pay for its history.
-    Flow<T> payer =
+    WriteFlow<T> payer =
         cost.storedBytes() > 0
             ? flow
             : flow(new Key(ticket.key.owner(), WriteCost.Kind.storing(storedBytes)));

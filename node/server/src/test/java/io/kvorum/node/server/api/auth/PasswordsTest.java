@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.server.api.Readers;
 import io.kvorum.node.transport.limits.ClientMemory;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
@@ -23,13 +23,13 @@ final class PasswordsTest {
 
   private final ClientMemory memory = new ClientMemory(1 << 30);
 
-  private void offer(Readers threads, Share share, Runnable work) {
-    assertThat(threads.offer(memory.current().permit(share), 0, work)).isTrue();
+  private void offer(Readers threads, Flow flow, Runnable work) {
+    assertThat(threads.offer(memory.current().permit(flow), 0, work)).isTrue();
   }
 
   private void crowd(Passwords passwords, int connections) {
     for (int i = 0; i < 2_000; i++) {
-      offer(passwords.comparing, new Share("loud", i % connections, "", ""), this::compare);
+      offer(passwords.comparing, new Flow("loud", i % connections, "", ""), this::compare);
     }
   }
 
@@ -51,7 +51,7 @@ final class PasswordsTest {
       throws Exception {
     try (var passwords = new Passwords(4)) {
       crowd(passwords, connections);
-      offer(passwords.comparing, new Share(address, this, "", ""), () -> done.add("root"));
+      offer(passwords.comparing, new Flow(address, this, "", ""), () -> done.add("root"));
       // Those whose turn it was are served to the end, and so are the first two in line.
       turns.release(Runtime.getRuntime().availableProcessors() + 2);
       assertThat(next()).isEqualTo("root");
@@ -62,7 +62,7 @@ final class PasswordsTest {
   void whoIsKnown_doesNotWaitBehindUnknownUsers() throws Exception {
     try (var passwords = new Passwords(4)) {
       crowd(passwords, 1);
-      offer(passwords.hashing, Share.of("root"), () -> done.add("root"));
+      offer(passwords.hashing, Flow.of("root"), () -> done.add("root"));
       assertThat(next()).isEqualTo("root");
     }
   }

@@ -8,7 +8,7 @@ import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveResponse;
 import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.api.OpenStreams;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.rpc.ApiError;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -127,10 +127,10 @@ final class KeepAlivesTest {
   @Test
   void tenantWithThousandsOfStreams_leavesAnotherItsShare() {
     for (int i = 0; i < 3_000; i++) {
-      var _ = new Client(Share.ofUser("loud", "", i % 100), new long[30]);
+      var _ = new Client(Flow.ofUser("loud", "", i % 100), new long[30]);
     }
     roundTrip();
-    var quiet = new Client(Share.ofUser("quiet", "", 0), new long[1_000]);
+    var quiet = new Client(Flow.ofUser("quiet", "", 0), new long[1_000]);
 
     for (int i = 0; i < 8; i++) {
       roundTrip();
@@ -192,12 +192,12 @@ final class KeepAlivesTest {
     boolean ready = true;
 
     Client(long... ids) {
-      this(Share.of("connection"), ids);
+      this(Flow.of("connection"), ids);
     }
 
-    Client(Share share, long... ids) {
+    Client(Flow flow, long... ids) {
       stream =
-          new KeepAlives(this, KeepAlivesTest.this::renew, share, loop::add, backlog, () -> nanos);
+          new KeepAlives(this, KeepAlivesTest.this::renew, flow, loop::add, backlog, () -> nanos);
       LongStream.of(ids).forEach(unread::add);
       stream.start(new OpenStreams());
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Context;
 import io.kvorum.node.core.kv.apply.ApplyBounds;
 import io.kvorum.node.proto.etcd.WatchResponse;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -17,7 +17,7 @@ final class WatchGroupTest {
   private WatchHubFixture.Client watching(String user, int watchers, long from) throws Exception {
     var client =
         Context.current()
-            .withValue(Share.OF_CALL, Share.ofUser(user, "", new Object()))
+            .withValue(Flow.OF_CALL, Flow.ofUser(user, "", new Object()))
             .call(() -> hand.new Client());
     for (int i = 0; i < watchers; i++) {
       client.watch(user, "", from);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.node.server.pipeline.scheduling.WriteCost.Kind;
 import io.kvorum.node.server.pipeline.scheduling.WriteScheduler.Offer;
 import io.kvorum.node.server.pipeline.scheduling.WriteScheduler.Ticket;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -105,7 +105,7 @@ final class WriteSchedulerTest {
         this.pause = pause;
         member = members.get(index);
         bytes = load.storedBytes();
-        ticket = new Ticket<>(this, Share.ofUser(tenant, tenant, this), load.cost());
+        ticket = new Ticket<>(this, Flow.ofUser(tenant, tenant, this), load.cost());
         send();
       }
 
@@ -230,7 +230,7 @@ final class WriteSchedulerTest {
   }
 
   private Ticket<String> offer(String name, WriteCost cost, Offer expected) {
-    var ticket = new Ticket<>(name, Share.of(this), cost);
+    var ticket = new Ticket<>(name, Flow.of(this), cost);
     assertThat(scheduler.offer(ticket)).as(name).isEqualTo(expected);
     return ticket;
   }

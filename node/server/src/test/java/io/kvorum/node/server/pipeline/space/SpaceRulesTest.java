@@ -9,7 +9,7 @@ import io.kvorum.node.core.raft.Membership;
 import io.kvorum.node.server.pipeline.scheduling.Allowance;
 import io.kvorum.node.server.pipeline.scheduling.WriteCost;
 import io.kvorum.node.server.pipeline.scheduling.WriteScheduler;
-import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.testkit.Seeds;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -85,7 +85,7 @@ final class SpaceRulesTest {
                 revision++;
               }
               while (!pauses && !waiting.containsKey(i)) {
-                var ticket = new WriteScheduler.Ticket<>(tick, Share.of(this), cost);
+                var ticket = new WriteScheduler.Ticket<>(tick, Flow.of(this), cost);
                 if (scheduler.offer(ticket) == WriteScheduler.Offer.STARTS) {
                   scheduler.finish(ticket, valueBytes, 0);
                   revision++;

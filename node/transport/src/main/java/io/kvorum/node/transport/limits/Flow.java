@@ -19,26 +19,26 @@ import org.slf4j.spi.LoggingEventBuilder;
 /// @param owner equal owners are the same object, so that they can be weak keys
 /// @param user empty if none is authenticated
 /// @param tenant the tenant's prefix; empty if there is none
-public record Share(Object owner, Object connection, String user, String tenant) {
-  /// Unset while auth is off. [ClientMemory#currentShare] covers that too.
-  public static final Context.Key<Share> OF_CALL = Context.key("share");
+public record Flow(Object owner, Object connection, String user, String tenant) {
+  /// Unset while auth is off. [ClientMemory#currentFlow] covers that too.
+  public static final Context.Key<Flow> OF_CALL = Context.key("flow");
 
   /// The [#group] of all callers without an authenticated user.
   static final Object ANONYMOUS = "";
 
   /// The share of a connection, or of the process's own work, that is its own owner.
-  public static Share of(Object owner) {
-    return new Share(owner, owner, "", "");
+  public static Flow of(Object owner) {
+    return new Flow(owner, owner, "", "");
   }
 
-  public static Share ofUser(String user, String tenant, Object connection) {
+  public static Flow ofUser(String user, String tenant, Object connection) {
     String owner = tenant.isEmpty() ? "user " + user : "tenant " + tenant;
-    return new Share(owner.intern(), connection, user, tenant);
+    return new Flow(owner.intern(), connection, user, tenant);
   }
 
-  static Share ofAddress(@Nullable SocketAddress remote, Object connection) {
+  static Flow ofAddress(@Nullable SocketAddress remote, Object connection) {
     return remote instanceof InetSocketAddress address
-        ? new Share(address.getHostString().intern(), connection, "", "")
+        ? new Flow(address.getHostString().intern(), connection, "", "")
         : of(connection);
   }
 
