@@ -8,7 +8,6 @@ import java.io.ByteArrayOutputStream;
 /// memory.
 public abstract class BufferedBody implements HttpRequestHandler {
 
-  /// The timeout for reading a body.
   private static final long BODY_MILLIS = 60_000;
 
   protected final HttpReply reply;

@@ -40,7 +40,6 @@ public record HttpAnswer(
     return new HttpAnswer(status, TEXT, ByteString.copyFromUtf8(body), List.of(EXACT));
   }
 
-  /// A response without a body.
   public static HttpAnswer empty(int status) {
     return of(status, "", ByteString.EMPTY);
   }

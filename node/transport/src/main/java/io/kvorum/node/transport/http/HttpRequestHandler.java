@@ -3,7 +3,6 @@ package io.kvorum.node.transport.http;
 /// Receives the body of one request, on the connection's event loop. Each chunk arrives only after
 /// [HttpReply#readMore] has asked for it.
 public interface HttpRequestHandler {
-  /// Receives a chunk of the body.
   void chunk(byte[] bytes);
 
   /// The body is complete.

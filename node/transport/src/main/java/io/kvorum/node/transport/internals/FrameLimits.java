@@ -33,7 +33,7 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
 
   private static final int WINDOW_SECONDS = 10;
 
-  /// Clients that estimate bandwidth change their window a few times. Others never do.
+  /// The limit of SETTINGS frames per window. Clients that estimate bandwidth send a few.
   private static final int MAX_SETTINGS = 100;
 
   /// The open calls of one connection, at a generous 32 KiB each. The client queues further ones.
@@ -170,7 +170,7 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
         ctx, streamId, headers, streamDependency, weight, exclusive, padding, endStream);
   }
 
-  /// Watch streams need not end, so calls must not queue behind them. The pool bounds their memory.
+  /// Raises the limit on streams, so that calls do not queue behind watches, which may never end.
   private void checkStreams(ChannelHandlerContext ctx, ConnectionMemory account) {
     if (allowedStreams - watchStreams < MAX_CALLS / 2) {
       allowedStreams = Math.min(maxStreams, watchStreams + MAX_CALLS);

@@ -33,7 +33,7 @@ final class GrpcChunks implements ResponseChunks {
   /// The chunks that wait for the headers. Confined to the event loop.
   private final List<Map.Entry<ByteBuf, Runnable>> queued = new ArrayList<>();
 
-  /// With a direct executor, a call starts while its headers are read. So its stream is the newest.
+  /// Call it while the call starts. Its headers are being read then, so its stream is the newest.
   GrpcChunks(
       GrpcHttp2ConnectionHandler handler,
       Channel channel,

@@ -42,7 +42,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
   /// The most that gzip makes of one byte.
   private static final int MAX_INFLATION = 1_032;
 
-  /// More than a member sends in one message, apart from one large entry.
+  /// The size limit of a peer's message, unless it carries one large entry.
   private static final int PEER_BYTES = 3 << 19;
 
   private final GrpcHttp2ConnectionHandler handler;
@@ -162,7 +162,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
       return passOn(data, last);
     }
 
-    /// A compressed message counts as the longest that it could be, unless it proves to be small.
+    /// A compressed message's inflated length if that is small, and otherwise an upper bound.
     private long measureInflated(ByteBuf data, int at) {
       if (length <= data.writerIndex() - at) {
         try (var plain =

@@ -36,7 +36,7 @@ public final class NoCancellations extends ChannelOutboundHandlerAdapter {
     };
   }
 
-  /// Netty writes a frame's header in one buffer, and a reset together with its header.
+  /// Rewrites the resets in a buffer. Netty never splits a frame's header, nor a reset.
   @Override
   public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
     if (message instanceof ByteBuf bytes) {
@@ -54,7 +54,7 @@ public final class NoCancellations extends ChannelOutboundHandlerAdapter {
     var _ = ctx.write(message, promise);
   }
 
-  /// After a failed keep-alive gRPC does not flush its resets, and Netty closes the connection.
+  /// Flushes before it closes. After a failed keep-alive, gRPC does not flush its resets.
   @Override
   public void close(ChannelHandlerContext ctx, ChannelPromise promise) {
     var _ = ctx.flush().close(promise);

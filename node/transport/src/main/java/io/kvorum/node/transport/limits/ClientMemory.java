@@ -37,13 +37,13 @@ public final class ClientMemory {
   /// Work is rejected when it has waited this long. kube-apiserver gives its requests as long.
   public static final Duration MAX_WAIT = Duration.ofMinutes(1);
 
-  /// After this long, work that is too large just now lets no more others pass.
+  /// How long other work may overtake a permit that is too large for now.
   private static final Duration MAX_PARKED = Duration.ofSeconds(15);
 
   /// A connection that holds no more than this is not to blame for an overrun.
   private static final long LIGHT_CLIENT_BYTES = 512 << 10;
 
-  /// See [#hasItsShare].
+  /// In a half-full pool, one connection's backlog may be the free memory divided by this.
   private static final int SHARES = 64;
 
   private static final long CHECK_MILLIS = 100;
@@ -63,11 +63,10 @@ public final class ClientMemory {
   /// The same permits, oldest first.
   private final LinkedHashSet<Permit> waiting = new LinkedHashSet<>();
 
-  /// Those of them that are too large just now, or whose connections have their share. They hold up
-  /// nobody.
+  /// The waiting permits outside `queue`: too large for now, or their connection has its share.
   private final LinkedHashSet<Permit> parked = new LinkedHashSet<>();
 
-  /// What tells the work that has got memory in the current [#change].
+  /// The callbacks of the permits that the current [#change] has granted.
   private final List<Runnable> granted = new ArrayList<>();
 
   /// The reserved and unsent bytes, by [Flow#group].
@@ -177,20 +176,21 @@ public final class ClientMemory {
     return bytes;
   }
 
-  /// The memory for reserved and unsent bytes. Work goes on however much is kept.
+  /// The bytes that may be reserved or unsent: at least a quarter of the pool, however much is
+  /// kept.
   synchronized long room() {
     return Math.max(capacity - allKept(), capacity / 4);
   }
 
-  /// The largest permit. It fits even beside small work and slow clients.
+  /// The most bytes that one permit can get now. It leaves room for small work and slow clients.
   synchronized long largest() {
     return Math.max(room() - slow, room() / 8) / 8 * 7;
   }
 
   // ---- Permits
 
-  /// Whether a new call may queue work. A sender's cancelled calls must leave as much of the pool
-  /// free as they take.
+  /// Whether a sender's new call may queue work. It may not if the sender's cancelled calls hold
+  /// more than all cancelled calls leave of the pool.
   boolean admits(Object sender) {
     if (!isCrowded) {
       return true;
@@ -205,7 +205,9 @@ public final class ClientMemory {
     change(() -> abandoned.add(sender, bytes));
   }
 
-  /// @param wasGranted whether the work may pass those that wait
+  /// Reserves bytes for a permit if that needs no wait, and returns whether it did.
+  ///
+  /// @param wasGranted whether the permit has had its turn, and so may pass those that wait
   synchronized boolean tryAcquire(Permit work, long bytes, boolean wasGranted) {
     ConnectionMemory connection = work.connection;
     boolean taken =
@@ -223,8 +225,8 @@ public final class ClientMemory {
     return connection.reserved + connection.reportedUnsent + bytes <= FREE_BYTES;
   }
 
-  /// Whatever the heaviest tenant and callers without a user hold, the other users together may
-  /// have an eighth of the room. So they do not wait until those clients read.
+  /// Whether the bytes fit the eighth of the room that is set aside for authenticated users. What
+  /// the heaviest other owner and anonymous callers hold does not count, so they block nobody.
   private boolean fitsReserve(Flow flow, long bytes) {
     if (!flow.isAuthenticated()) {
       return false;
@@ -235,8 +237,8 @@ public final class ClientMemory {
     return ofUsers - exempt + bytes <= room() / 8;
   }
 
-  /// Once half of the room is used, a connection's backlog may grow only to a small part of what is
-  /// left. However slow some clients are, there is then room for the others.
+  /// Whether a connection's backlog may not grow. That is so if half of the room is used, and the
+  /// backlog exceeds a small part of the rest. Slow clients thus leave room for the others.
   private boolean hasItsShare(ConnectionMemory connection) {
     long free = room() - reserved - unsent;
     return free < room() / 2
@@ -244,7 +246,7 @@ public final class ClientMemory {
             > Math.max(FREE_BYTES, free / SHARES);
   }
 
-  /// If the heap fills although the pool does not, large work runs one piece at a time.
+  /// Whether the pool has room for the bytes. While the heap is full, only one permit may have any.
   private boolean fits(long bytes) {
     return reserved + unsent + bytes <= room() && (reserved == 0 || !isHeapFull.getAsBoolean());
   }
@@ -282,7 +284,7 @@ public final class ClientMemory {
         || (permit.leastBytes() > largestFor(permit) && !permit.waitedForRoom);
   }
 
-  /// Work that has waited long counts on the memory of slow clients too. They free it, or stall.
+  /// The most bytes for this permit. After [#MAX_PARKED] that includes what slow clients hold.
   private long largestFor(Permit permit) {
     return now() - permit.sinceNanos() < MAX_PARKED.toNanos()
         ? largest()
@@ -302,7 +304,8 @@ public final class ClientMemory {
     }
   }
 
-  /// Makes a change under the lock. Then grants what has come to fit, and tells those outside it.
+  /// Runs a change under the lock, and grants the permits that then fit. Their callbacks run after
+  /// the lock is released.
   void change(Runnable change) {
     List<Runnable> told;
     synchronized (this) {
@@ -365,7 +368,7 @@ public final class ClientMemory {
     rejected.forEach(Runnable::run);
   }
 
-  /// A connection with waiting chunks counts too, because it fills again what it frees.
+  /// The bytes of slow connections, and of those with waiting chunks, which refill what they free.
   private long heldBySlowClients() {
     return Stream.concat(
             connections.stream().filter(ConnectionMemory::isSlow),
@@ -409,7 +412,7 @@ public final class ClientMemory {
 
   // ---- Connections
 
-  /// Takes a connection's newest counters.
+  /// Updates a connection's kept and unsent bytes. Closes connections while the pool is overrun.
   void report(ConnectionMemory connection, long keptNow, long unsentNow) {
     change(() -> {
       if (!connection.isGone) {
@@ -438,13 +441,13 @@ public final class ClientMemory {
     });
   }
 
-  /// A full heap counts too, because small calls may hold more than their estimate.
+  /// Whether a connection must be closed. A full heap counts too: calls may exceed their estimate.
   private boolean isOverrun(long keptBytes) {
     return kept + unsent > capacity / 3
         && (unsent + keptBytes > HeapBudget.withOverrun(capacity) || isHeapFull.getAsBoolean());
   }
 
-  /// If no connection holds much, there are too many. Those that were there first then stay.
+  /// Closes the heaviest connection of the heaviest group, or its newest if none holds much.
   private void closeHeaviestOrNewest() {
     var weights = new Amounts();
     connections.forEach(each -> weights.add(each.reportedGroup, Math.max(1, (long) each.weight())));

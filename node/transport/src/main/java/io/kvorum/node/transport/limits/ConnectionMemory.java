@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// One connection's part of [ClientMemory]. Its counters change on the connection's event loop. As
 /// a handler in the pipeline, it counts what is written until the socket has taken it.
 public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
-  /// How a gRPC server finds the connection of a call, and how the call's handler does.
+  /// The keys of a call's connection: in the transport's attributes, and in the call's context.
   public static final Attributes.Key<ConnectionMemory> OF_TRANSPORT =
       Attributes.Key.create("memory");
 
@@ -44,14 +44,14 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// Longer writes are split, so that a slow client's progress shows.
   private static final int SLICE_BYTES = 128 << 10;
 
-  /// A client's time passes in ticks of its event loop, so a busy member blames it for no delay.
+  /// The unit of a client's delay. It is counted on the event loop, so a busy member adds none.
   static final long TICK_MILLIS = 100;
 
   /// A client is slow if it has not moved a quarter of its bytes in this time.
   static final int SLOW_TICKS = 20;
 
-  /// After this time it is stalled. A shorter pause may be its garbage collector, or lost packets.
-  /// A faster client frees its memory before [ClientMemory#MAX_WAIT] is over for others.
+  /// A client is stalled after this many ticks. A shorter pause may be its garbage collector, or
+  /// lost packets. A faster client frees its memory within [ClientMemory#MAX_WAIT].
   static final int STALL_TICKS = 100;
 
   private static final long RETRY_MILLIS = 10;
@@ -63,7 +63,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   private final Flow alone = Flow.of(this);
   private final Flow anonymous;
 
-  /// The share of the last call with an authenticated user.
+  /// The flow of the last call with an authenticated user.
   private volatile @Nullable Flow authenticated;
 
   private volatile Flow flow;
@@ -73,7 +73,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   private long kept;
   private long unsent;
 
-  /// The same at the last report.
+  /// `kept` and `unsent` at the last report to the pool.
   private long lastKept;
 
   private long lastUnsent;
@@ -81,13 +81,13 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// Reserved for requests that have not arrived completely.
   private long awaited;
 
-  /// See [#owe].
+  /// The length of the responses that are being sent in chunks; see [#owe].
   private long owed;
 
   /// The permits of requests that have arrived, and whose streams are open.
   private int arrivedRequests;
 
-  /// The ticks of the client's turn, and the bytes, since it last moved a quarter.
+  /// The ticks waited for the client, and the bytes moved, since it last moved a quarter.
   private volatile int ticks;
 
   private long movedBytes;
@@ -116,7 +116,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     flow = anonymous;
   }
 
-  /// A call's authenticated tenant or user, else its address. A new connection does not change it.
+  /// Who pays for a call's cancelled work: its tenant or user, else its address.
   Object sender(Flow ofCall) {
     return (ofCall.isAuthenticated() ? ofCall : anonymous).owner();
   }
@@ -126,19 +126,19 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return connection.attr(OF_CHANNEL).get();
   }
 
-  /// Whose turn it takes to read this connection: that of its calls' owner. It is its address's
-  /// until one is known, and if there are several, as behind a proxy. Thread-safe.
+  /// The flow that pays for reading this connection: that of its calls' owner. It is the address's
+  /// flow until an owner is known, and if there are several, as behind a proxy. Thread-safe.
   public Flow flow() {
     return flow;
   }
 
-  /// Notes a call while auth is off, and returns its share.
+  /// Notes a call while auth is off, and returns its flow.
   public Flow calledWithoutAuth() {
     flow = alone;
     return alone;
   }
 
-  /// Notes a call while auth is on, and returns its share.
+  /// Notes a call while auth is on, and returns its flow.
   ///
   /// @param user empty unless it is authenticated
   public Flow calledBy(String user, String tenant) {
@@ -159,12 +159,12 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return next;
   }
 
-  /// Returns an empty permit in the connection's share. Thread-safe.
+  /// Returns an empty permit in the connection's flow. Thread-safe.
   public Permit permit() {
     return permit(flow);
   }
 
-  /// Returns an empty permit in a call's share. Thread-safe.
+  /// Returns an empty permit in a call's flow. Thread-safe.
   public Permit permit(Flow ofCall) {
     return new Permit(this, ofCall);
   }
@@ -180,7 +180,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return memory.isAmple();
   }
 
-  /// How much of this a response may hold just to be faster. Its client may turn out to be slow.
+  /// How many of these bytes a response may buffer for speed. It is few unless memory is ample.
   public long affordable(long bytes) {
     return isMemoryAmple() ? Math.min(bytes, memory.capacity() / 16) : ClientMemory.FREE_BYTES;
   }
@@ -271,7 +271,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     }
   }
 
-  /// A short response that is not taken keeps its request's memory, or its own.
+  /// Whether the member waits for the client to send or read. Even a short response holds a permit.
   private boolean isClientsTurn() {
     return unsent + awaited >= STEP_BYTES || (unsent > 0 && (arrivedRequests > 0 || owed > 0));
   }
@@ -379,17 +379,18 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return reserved + reportedUnsent;
   }
 
-  /// What its stall keeps from the others.
+  /// The bytes that other clients cannot use while this connection is stalled.
   long blocked() {
     return inTransit() + (isUploading ? reportedKept : 0);
   }
 
-  /// How much closing this connection would help. What it is taking leaves by itself.
+  /// The bytes that closing this connection would free. Unsent bytes weigh more the longer they
+  /// have waited, because those of a client that reads leave by themselves.
   double weight() {
     return reportedKept + reportedUnsent * (ticks + 0.2) / SLOW_TICKS;
   }
 
-  /// Bypasses the handlers, which would wait for the streams to end.
+  /// Closes the connection without its handlers, which would wait for the streams to end.
   void close() {
     Channel open = Objects.requireNonNull(channel);
     execute(() -> ForcedClose.bypassingHandlers(open));

@@ -16,13 +16,13 @@ import org.jspecify.annotations.Nullable;
 public final class FairQueue<T> {
   private final ToLongFunction<T> cost;
 
-  /// Each item keeps its share, and so the weak keys of its lanes.
+  /// The items by owner and connection. Each item holds its flow, which keeps the weak keys alive.
   private final Level<Level<SequencedMap<T, Flow>>> owners = new Level<>();
 
   private static final class Lane<C> implements Comparable<Lane<C>> {
     final C content;
 
-    /// What the lane has got before its first item, and after it.
+    /// Virtual time: the cost that the lane has been served before its first item, and after it.
     long start;
 
     long finish;
@@ -50,7 +50,7 @@ public final class FairQueue<T> {
     /// The lanes that have items.
     final TreeSet<Lane<C>> order = new TreeSet<>();
 
-    /// What a lane would have got by now if it had always had items.
+    /// The virtual time: the cost that an always busy lane would have been served by now.
     long due;
 
     long numbers;
@@ -118,7 +118,7 @@ public final class FairQueue<T> {
     return wasQueued;
   }
 
-  /// Reports what an item has turned out to cost. The next ones are taken to cost the same.
+  /// Reports the real cost of a flow's last item. It becomes the estimate for the next ones.
   public void spent(Flow flow, long amount) {
     owner(flow).lastSpent = amount;
     lane(flow).lastSpent = amount;

@@ -6,8 +6,8 @@ import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.spi.LoggingEventBuilder;
 
-/// Whose turn a piece of work takes. Owners get equal shares, and so do the connections of one
-/// owner. More connections therefore get a client nothing.
+/// The unit of fair queueing: the work of one owner on one connection. Owners get equal shares, and
+/// so do the connections of one owner. More connections therefore get a client nothing.
 ///
 /// | caller | owner |
 /// |---|---|
@@ -20,13 +20,13 @@ import org.slf4j.spi.LoggingEventBuilder;
 /// @param user empty if none is authenticated
 /// @param tenant the tenant's prefix; empty if there is none
 public record Flow(Object owner, Object connection, String user, String tenant) {
-  /// Unset while auth is off. [ClientMemory#currentFlow] covers that too.
+  /// The current call's flow. It is unset while auth is off, unlike [ClientMemory#currentFlow].
   public static final Context.Key<Flow> OF_CALL = Context.key("flow");
 
   /// The [#group] of all callers without an authenticated user.
   static final Object ANONYMOUS = "";
 
-  /// The share of a connection, or of the process's own work, that is its own owner.
+  /// The flow of a connection, or of the process's own work, that is its own owner.
   public static Flow of(Object owner) {
     return new Flow(owner, owner, "", "");
   }

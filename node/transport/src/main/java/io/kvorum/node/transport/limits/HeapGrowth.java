@@ -86,7 +86,7 @@ public final class HeapGrowth {
     }
   }
 
-  /// The bound grows with the live data, because a longer collection must free more to pay off.
+  /// Sets the next bound. It grows with the live data, because a longer collection must free more.
   private void setBound() {
     long alive = size.getAsLong() - answers.getAsLong();
     bound = alive + Math.max(step, alive / 2);

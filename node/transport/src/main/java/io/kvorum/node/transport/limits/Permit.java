@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// What one call, or one message of a stream, may hold of [ClientMemory].
+/// The memory that one call, or one message of a stream, has reserved in [ClientMemory].
 ///
 /// A permit admits its call once, and travels with the work. The connection counts an open call,
 /// and the permit counts the work that stays queued after a cancellation. So no queue has a limit
@@ -28,7 +28,7 @@ public final class Permit implements ResponseBudget, AutoCloseable {
   /// A larger read would delay other calls, and most clients would reject its response.
   private static final long MAX_BYTES = 512 << 20;
 
-  /// Work of unknown size asks for this many times what it had come to.
+  /// Work of unknown size waits for this multiple of what it has needed so far.
   private static final int GROWTH = 4;
 
   final ConnectionMemory connection;
@@ -52,7 +52,7 @@ public final class Permit implements ResponseBudget, AutoCloseable {
   private long sinceNanos;
   private boolean isWaitRecorded;
 
-  /// Whether other clients have left too little room for as long as work waits.
+  /// Whether it has waited for [ClientMemory#MAX_WAIT], and others still leave too little room.
   volatile boolean waitedForRoom;
 
   volatile boolean isForChunks;
@@ -66,7 +66,7 @@ public final class Permit implements ResponseBudget, AutoCloseable {
     this.memory = connection.memory;
   }
 
-  /// Follows the call's work while it is in a queue, and counts it once the call is cancelled.
+  /// Registers work that enters a queue. If the call is cancelled, the pool counts that work.
   ///
   /// @param requestBytes the size of the request, if it can be large
   /// @return null if the call is rejected, which is possible only at its first queue
@@ -85,7 +85,7 @@ public final class Permit implements ResponseBudget, AutoCloseable {
     return queued;
   }
 
-  /// Admits a part of a call that is admitted itself.
+  /// Skips the admission check, for a part of a call that has passed it.
   public void admit() {
     isAdmitted = true;
   }
@@ -180,7 +180,7 @@ public final class Permit implements ResponseBudget, AutoCloseable {
     }
   }
 
-  /// Like [#tryAcquire], but takes back what does not fit.
+  /// Like [#tryAcquire], but bytes that do not fit are not added to [#needed].
   public boolean maybeAdd(long bytes) {
     boolean taken = tryAcquire(bytes);
     needed -= taken ? 0 : bytes;
@@ -201,7 +201,7 @@ public final class Permit implements ResponseBudget, AutoCloseable {
     }
   }
 
-  /// Gives back what it has beyond this size.
+  /// Releases the reserved bytes beyond this size.
   public void shrinkTo(long bytes) {
     memory.change(() -> {
       long spare = Math.max(0, granted.get() - bytes);
@@ -224,8 +224,8 @@ public final class Permit implements ResponseBudget, AutoCloseable {
     await(new Wait(0, bytes, onGrant, onDeadline));
   }
 
-  /// Like [#await], for a message that is then sent whatever was granted. The little that slow
-  /// clients leave is not enough: the overrun would close them.
+  /// Like [#await], for a message that is sent whole even if less was granted. It waits for all the
+  /// bytes, up to three quarters of the room. An overrun would close slow clients.
   public void awaitWhole(long bytes, Runnable onGrant, @Nullable Runnable onDeadline) {
     await(new Wait(Math.min(bytes, memory.room() / 4 * 3), bytes, onGrant, onDeadline));
   }
@@ -313,7 +313,7 @@ public final class Permit implements ResponseBudget, AutoCloseable {
     return sinceNanos;
   }
 
-  /// Returns what tells the work.
+  /// Ends the wait with this many bytes. Returns the callback, to be run outside the lock.
   Runnable grant(long bytes) {
     Runnable onGrant = Objects.requireNonNull(wait).onGrant();
     granted.set(bytes);
@@ -322,7 +322,7 @@ public final class Permit implements ResponseBudget, AutoCloseable {
     return unlessClosed(onGrant);
   }
 
-  /// Returns what tells the work; empty if it has no deadline.
+  /// Returns the callback for the deadline; empty if the wait has none.
   Optional<Runnable> reject() {
     return Optional.ofNullable(Objects.requireNonNull(wait).onDeadline()).map(this::unlessClosed);
   }

@@ -16,7 +16,7 @@ public final class TcpKeepAlive {
 
   private TcpKeepAlive() {}
 
-  /// Returns the connection. A unix socket stays as it is.
+  /// Enables the probes, except on a unix socket, and returns the connection.
   public static Channel enable(Channel connection) {
     if (connection instanceof EpollSocketChannel socket) {
       var config = socket.config().setKeepAlive(true);

@@ -13,10 +13,11 @@ import org.jspecify.annotations.Nullable;
 /// The call's work has another [Permit]. That gives back all it has when it waits, while the
 /// request stays in memory.
 public final class Upload {
-  /// A request is in memory as it was received, parsed, proposed and applied.
+  /// How often a request is in memory: as it was received, parsed, proposed and applied.
   public static final int COPIES = 4;
 
-  /// A call may stay open for ever, as for a lock. After this time its request is only counted.
+  /// How long a complete request keeps its permit. Then it is only counted, as a call may never
+  /// end.
   private static final long RESERVED_MILLIS = 10_000;
 
   private final ConnectionMemory connection;
@@ -76,7 +77,7 @@ public final class Upload {
             ConnectionMemory.SLOW_TICKS * ConnectionMemory.TICK_MILLIS);
   }
 
-  /// Whether it must pass [#mayRead] again before it is completed.
+  /// Whether it was too slow and lost its permit. It must then pass [#mayRead] again.
   public boolean hasYielded() {
     return permit == null && awaited > 0;
   }
@@ -117,7 +118,7 @@ public final class Upload {
     }
   }
 
-  /// The client has done its part.
+  /// Notes that the whole request has arrived, and releases what it does not need.
   public void completed() {
     if (permit != null && expiry == null) {
       if (COPIES * length < awaited) {

@@ -23,10 +23,10 @@ import org.slf4j.LoggerFactory;
 /// many were lost just before it. Many go out in one write.
 final class LogQueue {
 
-  /// Some thousand lines.
+  /// The room for ordinary lines: some thousand of them.
   static final int MAX_BYTES = 1 << 20;
 
-  /// Half a second of a busy member's writes.
+  /// The room for audit lines: half a second of a busy member's writes.
   static final int MAX_AUDIT_BYTES = 4 << 20;
 
   private static final int BATCH_BYTES = 64 << 10;
@@ -73,6 +73,8 @@ final class LogQueue {
     notifyAll();
   }
 
+  /// Queues an audit line, or counts it as lost if there is no room.
+  ///
   /// @param encoder makes the line from the number of audit lines that were lost before it
   synchronized void addAudit(LongFunction<byte[]> encoder) {
     if (auditBytes >= MAX_AUDIT_BYTES) {
@@ -96,7 +98,7 @@ final class LogQueue {
     }
   }
 
-  /// Drops the lines that stand between a slow reader and the reason of the exit.
+  /// Drops all queued lines but the reason of the exit, so that a slow reader still gets that.
   synchronized void keepOnlyReason() {
     lines.removeIf(line -> !line.isReason());
   }
@@ -153,7 +155,7 @@ final class LogQueue {
     }
   }
 
-  /// Returns how many dropped lines to report, once the output has caught up.
+  /// Dequeues a batch. Returns the number of dropped lines to report; 0 until the queue is empty.
   private synchronized long finish(List<Line> batch, boolean isWritten) {
     for (Line line : batch) {
       lines.remove(line);

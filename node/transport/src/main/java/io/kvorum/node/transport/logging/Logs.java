@@ -137,7 +137,6 @@ public final class Logs {
     }
   }
 
-  /// Changes the log level.
   public static void setLevel(NodeConfig.Logging.Level level) {
     var context = (LoggerContext) LoggerFactory.getILoggerFactory();
     context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).setLevel(level(level));

@@ -18,7 +18,7 @@ public final class RejectionLog {
   /// The limit per ten seconds: more than a person reads, but little for a disk.
   private static final int MAX_LINES = 100;
 
-  /// The caller controls names and certificates, which may be long and contain newlines.
+  /// A longer cause is cut off. Clients control the names and certificates in it.
   private static final int MAX_CAUSE_LENGTH = 500;
 
   private final String what;

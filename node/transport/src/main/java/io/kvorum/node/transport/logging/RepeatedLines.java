@@ -13,7 +13,7 @@ final class RepeatedLines {
   /// A stack trace counts as this many lines.
   private static final int TRACE_LINES = 20;
 
-  /// Some messages have their values built in. Beyond this many, a logger's new ones count as one.
+  /// The most distinct messages per period. Beyond it, a logger's new messages count as one.
   private static final int MAX_MESSAGES = 200;
 
   private final Map<String, Integer> lines = new HashMap<>();

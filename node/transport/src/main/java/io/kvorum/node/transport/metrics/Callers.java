@@ -27,8 +27,7 @@ final class Callers {
   /// A label is logged again after this long, because logs are rotated.
   private static final long LABEL_LINE_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-  /// The log would drop more, and each time those of the same tenants. So they wait for a later
-  /// call.
+  /// The most labels logged in ten seconds. The others are logged at a later call of their tenant.
   private static final int MAX_LABEL_LINES = 50;
 
   private static final int MAX_LINES = 10;

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -120,7 +121,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
     return new Call(method);
   }
 
-  /// Notes whose the current call is.
+  /// Attributes the current call to a client. Only the first attribution counts.
   public static void calledBy(Flow client) {
     Call call = CALL.get();
     if (call != null && call.client == null) {
@@ -145,8 +146,8 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
     }
   }
 
-  /// Clients control the version header, so only a limited number of well-formed values become
-  /// labels.
+  /// Counts a call by its client's version. Clients control that header, so only a limited number
+  /// of well-formed values become labels.
   private void count(Method method, @Nullable String version) {
     String type = method.labels[0].equals("unary") ? "unary" : "stream";
     String given = version == null ? "unknown" : version;
@@ -161,12 +162,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
 
   private static final ServerStreamTracer UNKNOWN = new ServerStreamTracer() {};
 
-  private static void counter(
-      PrometheusRegistry registry,
-      String name,
-      String help,
-      java.util.function.Function<Method, LongAdder> adder,
-      Map<String, Method> methods) {
+  private void counter(PrometheusRegistry registry, String name, String help, Function<Method, LongAdder> adder) {
     CounterWithCallback.builder()
         .name(name)
         .help(help)
@@ -178,13 +174,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
         .register(registry);
   }
 
-  private void counter(
-      PrometheusRegistry registry,
-      String name,
-      String help,
-      java.util.function.Function<Method, LongAdder> adder) {
-    counter(registry, name, help, adder, methods);
-  }
+  
 
   private static void total(
       PrometheusRegistry registry, String name, String help, LongAdder adder) {
@@ -329,8 +319,9 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
       }
     }
 
-    /// grpc-java reports a lost connection as Unavailable, and a broken frame as Internal. Alerts
-    /// would take these for failures of the member, though only a client has left.
+    /// The code to count for a call that no handler has ended. A client that has left counts as in
+    /// etcd. grpc-java reports Unavailable or Internal, which alerts would take for a member's
+    /// fault.
     private Status.Code unanswered(Status status) {
       Status.Code code = status.getCode();
       if (code != Status.Code.CANCELLED

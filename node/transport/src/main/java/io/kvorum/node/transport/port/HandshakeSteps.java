@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
 /// the other, and do not all time out together. A silent client has no step, and holds up nobody.
 final class HandshakeSteps {
 
-  /// Enough to keep the threads busy while the event loop does something else.
+  /// The listener stops accepting at this many waiting steps. They keep the threads busy.
   static final int MAX_WAITING = 32;
 
   private final Executor threads;
 
-  /// Invariant: at most one for each connection that the listener has accepted.
+  /// The steps that have not finished. Invariant: at most one for each accepted connection.
   private int waiting;
 
   HandshakeSteps(Executor threads) {

@@ -52,7 +52,6 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
   private final RequestDeadline deadline;
   private final LoopRounds rounds;
 
-  /// The current request.
   private @Nullable Http1Exchange exchange;
 
   /// The WebSocket, if the connection was upgraded.
@@ -206,7 +205,8 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /// As in etcd, the first `Connection` header decides for a client of HTTP/1.0.
+  /// Whether the client wants to keep the connection. For HTTP/1.0 the first `Connection` header
+  /// decides, as in etcd.
   private static boolean wantsKeepAlive(HttpRequest request) {
     String first = request.headers().get(HttpHeaderNames.CONNECTION, "");
     return request.protocolVersion().isKeepAliveDefault()

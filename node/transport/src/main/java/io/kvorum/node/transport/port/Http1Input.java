@@ -23,7 +23,7 @@ final class Http1Input extends ChannelDuplexHandler {
   /// The memory of a decoded line beyond its text.
   private static final int LINE_BYTES = 160;
 
-  /// A request's head is in the decoder's buffer, in the call, and in what a route makes of it.
+  /// The copies of a request's head: in the decoder's buffer, in the call, and in its route.
   private static final int HEAD_COPIES = 3;
 
   private final ConnectionMemory memory;
@@ -86,7 +86,7 @@ final class Http1Input extends ChannelDuplexHandler {
     channelReadComplete(ctx);
   }
 
-  /// Returns a copy, so that a few bytes in the decoder do not keep a large buffer.
+  /// Returns the next slice as a copy, so that a few bytes do not keep a large buffer alive.
   private ByteBuf nextSlice() {
     ByteBuf bytes = unread.getFirst();
     int limit = Math.min(bytes.writerIndex(), bytes.readerIndex() + SLICE_BYTES);

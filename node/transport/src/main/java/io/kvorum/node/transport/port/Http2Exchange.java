@@ -155,8 +155,8 @@ final class Http2Exchange implements HttpReply, Http2Requests.Exchange {
     }
   }
 
-  /// Each stream gets its own time slices, because one chunk of a connection's input can complete
-  /// hundreds of costly requests.
+  /// Runs [#handOn] in a time slice of its own, because one chunk of a connection's input can
+  /// complete hundreds of costly requests.
   private void handOnInSlices() {
     if (wanted && (ended || !waiting.isEmpty())) {
       LoopRounds.ofClients(loop()).take(memory().flow(), this::handOn);

@@ -21,12 +21,12 @@ import java.util.function.LongSupplier;
 /// It belongs to its event loop.
 public final class LoopRounds {
 
-  /// A request waits for a round at each of its steps. A round ends with the time slice that
-  /// exceeds it.
+  /// The length of a round, which ends with the time slice that exceeds it. A request may wait this
+  /// long at each of its steps.
   public static final long ROUND_NANOS = 2_000_000;
 
-  /// One write causes several events. With equal rounds, a busy loop would accept writes faster
-  /// than it delivers them to watches.
+  /// The length of a round of responses. It is longer because one write causes several events.
+  /// Otherwise a busy loop would accept writes faster than it delivers them to watches.
   public static final long RESPONSE_ROUND_NANOS = 2 * ROUND_NANOS;
 
   private static final FastThreadLocal<LoopRounds> OF_CLIENTS = new FastThreadLocal<>();
@@ -39,7 +39,7 @@ public final class LoopRounds {
   private long spentNanos;
   private boolean scheduled;
 
-  /// A class, because two time slices with the same work are not equal.
+  /// A queued time slice. It is no record, because two with the same work must not be equal.
   private static final class Slice {
     final Flow owner;
     final Runnable work;
@@ -66,7 +66,6 @@ public final class LoopRounds {
     this.cpuNanos = cpuNanos;
   }
 
-  /// The CPU time of the calling thread.
   public static long threadCpuNanos() {
     return Threads.BEAN.getCurrentThreadCpuTime();
   }

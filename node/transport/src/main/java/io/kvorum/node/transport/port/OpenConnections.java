@@ -24,13 +24,13 @@ final class OpenConnections {
   /// @param atLastCall whether one call at most is open and no other can follow; runs on the loop
   private record Open(Runnable drain, BooleanSupplier atLastCall, boolean http1) {}
 
-  /// Returns false if the connection is refused.
+  /// Registers a connection. Returns false if a drain rejects it.
   boolean addHttp1(Channel channel) {
     Runnable drain = () -> channel.pipeline().fireUserEventTriggered(Http1Handler.Drain.NOW);
     return add(channel, new Open(drain, () -> true, true));
   }
 
-  /// Returns false if the connection is refused.
+  /// Like [#addHttp1].
   boolean addHttp2(Channel channel, Http2Connection connection) {
     // gRPC closes with two GOAWAY frames. The second names the last call that it has accepted.
     BooleanSupplier atLastCall =

@@ -7,7 +7,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Sends a page. If there is no memory for it, it waits without the page, and then asks again.
+/// Sends an HTTP response that is built on demand. If the pool has no room, it drops the response,
+/// waits for memory and builds it again.
 final class PendingResponse {
   private record Request(
       HttpReply reply, Supplier<CompletableFuture<HttpAnswer>> source, Permit room) {}

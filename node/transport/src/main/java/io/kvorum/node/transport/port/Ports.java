@@ -105,7 +105,6 @@ public final class Ports {
     this.connections = new ConnectionLimit("clients", OpenFiles.ofProcess().ofClients(), memory);
   }
 
-  /// Opens a port.
   public void listen(Listener listener, Content content) {
     listen(listener, content, new EarlySockets());
   }
@@ -115,7 +114,7 @@ public final class Ports {
     listen(listener, content, early, tls, content.services().isEmpty() ? SPARE_FOR_PROBES : 0);
   }
 
-  /// Opens a port with a TLS of its own, which stays reachable when clients have all connections.
+  /// Opens a port with its own TLS settings. It accepts a few connections beyond the limit.
   public void listenApart(Listener listener, Content content, ServerTls own) {
     listen(listener, content, new EarlySockets(), own, 2 * SPARE_FOR_PROBES);
   }
@@ -160,13 +159,13 @@ public final class Ports {
             .maxInboundMetadataSize(MAX_METADATA_BYTES)
             .flowControlWindow(FLOW_WINDOW_BYTES)
             .permitKeepAliveTime(
-                takesAllPings ? 0 : nanos(limits.calls().pingMinTime()), TimeUnit.NANOSECONDS)
+                takesAllPings ? 0 : limits.calls().pingMinTime().toNanos(), TimeUnit.NANOSECONDS)
             .permitKeepAliveWithoutCalls(takesAllPings)
             .withOption(ChannelOption.SO_BACKLOG, BACKLOG);
     if (!limits.calls().pingInterval().isZero() && !limits.calls().pingTimeout().isZero()) {
       builder
-          .keepAliveTime(nanos(limits.calls().pingInterval()), TimeUnit.NANOSECONDS)
-          .keepAliveTimeout(nanos(limits.calls().pingTimeout()), TimeUnit.NANOSECONDS);
+          .keepAliveTime(limits.calls().pingInterval().toNanos(), TimeUnit.NANOSECONDS)
+          .keepAliveTimeout(limits.calls().pingTimeout().toNanos(), TimeUnit.NANOSECONDS);
     }
     if (listener.address() instanceof UnixDomainSocketAddress) {
       // gRPC sets this on every socket, and Netty would warn for each unix connection.
@@ -192,9 +191,7 @@ public final class Ports {
     return memory;
   }
 
-  private static long nanos(Duration duration) {
-    return duration.toNanos();
-  }
+  
 
   /// Asks all clients to finish their calls and leave, and rejects new ones for this long.
   public void drain(long rejectMillis) {

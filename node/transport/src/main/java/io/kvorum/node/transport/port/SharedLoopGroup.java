@@ -8,8 +8,8 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 
-/// An event loop that connections share with Raft, and a second one for a crowd. The second one's
-/// thread starts with its first connection.
+/// Two event loops: one that connections share with Raft, and one for the connections beyond a
+/// limit. The second one's thread starts with its first connection.
 ///
 /// A request on the shared loop reaches Raft without waking a thread. But Raft waits while the
 /// connections get their time slices, see [LoopRounds], so their number is limited.

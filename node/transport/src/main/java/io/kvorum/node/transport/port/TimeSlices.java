@@ -14,12 +14,12 @@ import java.util.function.Supplier;
 /// and reading pauses, until the other connections have had their turn.
 public final class TimeSlices extends ChannelDuplexHandler {
 
-  /// Long enough that the cost of scheduling the next time slice is negligible.
+  /// The length of a time slice. The cost of scheduling the next one is negligible beside it.
   static final long SLICE_NANOS = 1_000_000;
 
-  /// The size of the chunks passed on adapts to their cost. It shrinks while they are slow and
-  /// grows while they are fast, so that normal input is rarely split. Without enough CPU every
-  /// chunk is slow, and smaller ones would keep a client below a few calls a second.
+  /// The smallest chunk that is passed on. Chunks shrink while they are slow and grow while they
+  /// are fast, so that normal input is rarely split. Without enough CPU every chunk is slow, and
+  /// smaller ones would keep a client below a few calls a second.
   static final int MIN_CHUNK_BYTES = 4 * 1024;
 
   private static final int MAX_CHUNK_BYTES = 64 * 1024;
@@ -46,12 +46,12 @@ public final class TimeSlices extends ChannelDuplexHandler {
     this.nanos = nanos;
   }
 
-  /// A client gets its time slices in the rounds that all clients of its loop share.
+  /// Returns a client's handler. It uses the rounds that all clients of its loop share.
   static TimeSlices ofClient(ChannelHandlerContext ctx) {
     return of(ctx, LoopRounds.ofClients(ctx.executor()));
   }
 
-  /// A peer has its own rounds, because heartbeats must not queue behind clients.
+  /// Returns a peer's handler. It has its own rounds, so heartbeats do not queue behind clients.
   public static TimeSlices ofPeer(ChannelHandlerContext ctx) {
     return of(ctx, new LoopRounds(ctx.executor()));
   }

@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 /// and can still put a small response between the frames of a large one.
 final class WriteSlices extends ChannelOutboundHandlerAdapter {
 
-  /// Encrypting and sending this much takes about a millisecond.
+  /// The bytes of one time slice. Encrypting and sending them takes about a millisecond.
   static final int SLICE_BYTES = 256 * 1024;
 
-  /// Not null while the next time slice is scheduled.
+  /// The writes that wait for the next time slice; null if none is scheduled.
   private @Nullable PendingWriteQueue waiting;
 
   /// Bytes passed on since the last pause.
@@ -79,7 +79,7 @@ final class WriteSlices extends ChannelOutboundHandlerAdapter {
     ctx.flush();
   }
 
-  /// Output that was written before the close must not be lost.
+  /// Writes all that waits, and then closes.
   @Override
   public void close(ChannelHandlerContext ctx, ChannelPromise promise) {
     if (waiting != null) {

@@ -25,7 +25,7 @@ public final class ProcessExit {
   /// The time limit for a graceful shutdown. It is below Kubernetes' default grace period of 30 s.
   private static final long CLOSING_NANOS = TimeUnit.SECONDS.toNanos(25);
 
-  /// How long an exit waits for a slow reader of the log, unless a failure's reason is unwritten.
+  /// How long an exit waits for a slow reader of the log. A failure's reason gets longer.
   private static final long FINAL_LOG_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /// Set for a JVM that writes an AOT cache during its normal exit. `_exit` is still looked up, so

@@ -90,7 +90,7 @@ public enum ApiError {
   AWAITING_AUTH(
       Status.Code.UNAVAILABLE,
       "kvorum: the cluster serves no clients until authentication is set up"),
-  /// Replaces each passing error of a login. etcd's Go client logs in before it resumes a watch,
+  /// Replaces each transient error of a login. etcd's Go client logs in before it resumes a watch,
   /// and gives the watch up if the error has one of etcd's texts.
   LOGIN_UNAVAILABLE(
       Status.Code.UNAVAILABLE,

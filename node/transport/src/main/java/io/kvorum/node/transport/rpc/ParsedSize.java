@@ -9,7 +9,7 @@ import java.io.InputStream;
 
 /// Estimates the objects that parsing a request would create. Two bytes can become hundreds.
 public final class ParsedSize {
-  /// An operation of a transaction is two messages.
+  /// The memory of one parsed message. An operation of a transaction is two messages.
   public static final int MESSAGE_BYTES = 64;
 
   private static final int BUFFER_BYTES = 128;
@@ -19,7 +19,7 @@ public final class ParsedSize {
 
   private ParsedSize() {}
 
-  /// Returns their bytes, without keys and values. It resets the stream, which must be in memory.
+  /// Returns the objects' bytes, without keys and values. It resets the stream, which is in memory.
   static long of(Descriptor type, InputStream request) throws IOException {
     int length = request.available();
     request.mark(length);

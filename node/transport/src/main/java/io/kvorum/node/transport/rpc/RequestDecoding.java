@@ -36,11 +36,11 @@ public final class RequestDecoding {
   private static final Set<String> IN_CHUNKS =
       Set.of("etcdserverpb.KV/Range", "etcdserverpb.KV/Txn", "etcdserverpb.KV/DeleteRange");
 
-  /// More than the objects of the fullest batch of entries or copied changes. Its sender would
-  /// repeat it for ever, so this does not follow the heap.
+  /// The limit on the parsed size of a batch of entries or copied changes. It is above any real
+  /// batch, and does not follow the heap: a rejected batch would be sent again for ever.
   private static final long BATCH_OBJECT_BYTES = 16 << 20;
 
-  /// Enough for the options of a newer client.
+  /// The most bytes of unknown fields that are kept. It is enough for a newer client's options.
   private static final int MAX_UNKNOWN_BYTES = 32;
 
   private RequestDecoding() {}
@@ -80,7 +80,7 @@ public final class RequestDecoding {
         });
   }
 
-  /// Null if the method's requests are parsed whatever they hold.
+  /// The request type for [ParsedSize]; null if the method has no protobuf schema.
   private static @Nullable Descriptor measuredType(MethodDescriptor<?, ?> method) {
     return method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema
         ? schema.getMethodDescriptor().getInputType()

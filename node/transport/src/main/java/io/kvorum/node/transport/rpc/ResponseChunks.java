@@ -8,10 +8,10 @@ import io.kvorum.node.core.invariant.Invariant;
 import io.netty.buffer.ByteBuf;
 import java.util.function.BiFunction;
 
-/// Takes the one response of a call in chunks, in place of a message. The handler then ends the
+/// Sends the one response of a call in chunks, in place of a message. The handler then ends the
 /// call as usual. One thread at a time may use it.
 public interface ResponseChunks {
-  /// That of the current call, if its method and its protocol have one.
+  /// The current call's instance; unset if its method or its protocol has none.
   Context.Key<ResponseChunks> OF_CALL = Context.key("chunks");
 
   /// Makes one for the call that a connection is just starting.
@@ -25,7 +25,7 @@ public interface ResponseChunks {
   /// Announces the length of all chunks together.
   void begin(int bytes);
 
-  /// Takes over a chunk in protobuf's wire format.
+  /// Sends a chunk in protobuf's wire format, and takes over its buffer.
   ///
   /// @param sent runs on the event loop when the chunk has left; it may not run if the call ends
   void write(ByteBuf chunk, Runnable sent);

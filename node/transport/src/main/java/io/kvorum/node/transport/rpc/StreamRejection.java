@@ -15,7 +15,7 @@ public final class StreamRejection {
 
   private StreamRejection() {}
 
-  /// Rejects the call that is just starting, unless it has not come by gRPC.
+  /// Rejects the call that is just starting. Returns false, and does nothing, unless it is gRPC.
   public static boolean maybeReject(ServerCall<?, ?> call, Metadata headers) {
     var transport = call.getAttributes().get(ResponseChunks.OF_TRANSPORT);
     Runnable drain = call.getAttributes().get(DRAIN);

@@ -46,8 +46,8 @@ record KeyPairFiles(List<X509Certificate> chain, PrivateKey key) {
     }
   }
 
-  /// Only warns, and leaves the decision to the other side. After a power loss the clock may be
-  /// wrong for a while, and a member that refused to start would stay down.
+  /// Warns if the certificate is expired or not valid yet. It does not fail: after a power loss the
+  /// clock may be wrong for a while, and a member that refused to start would stay down.
   private void warnUnlessValid(String certificate) {
     Instant now = Instant.now();
     if (now.isAfter(leaf().getNotAfter().toInstant())) {

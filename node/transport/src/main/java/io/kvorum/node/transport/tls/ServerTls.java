@@ -60,8 +60,8 @@ public final class ServerTls {
     }
   }
 
-  /// The JDK calls the alert of a client that gives up an "Unexpected exception". Only the cause
-  /// names the alert.
+  /// Returns a failed handshake's message, with its cause. The JDK calls a client's alert an
+  /// "Unexpected exception", and only the cause names it.
   static String describe(Throwable failure) {
     Throwable cause = failure.getCause();
     return failure instanceof SSLProtocolException && cause != null

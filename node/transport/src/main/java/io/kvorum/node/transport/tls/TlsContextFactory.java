@@ -72,7 +72,6 @@ final class TlsContextFactory {
     return rules;
   }
 
-  /// A context for dialling.
   SslContext dialling() {
     SslContextBuilder builder = SslContextBuilder.forClient();
     boolean own = !files.dialCertificate().isEmpty();
@@ -172,7 +171,7 @@ final class TlsContextFactory {
     return suites;
   }
 
-  /// Go knows two suites by a shorter name as well.
+  /// Returns a suite's IANA name. Go knows two suites by a shorter name as well.
   private static String fullName(String suite) {
     return suite.endsWith("_CHACHA20_POLY1305") ? suite + "_SHA256" : suite;
   }

@@ -18,22 +18,22 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// What was last read from some TLS files. A thread of its own follows their changes, so renewed
-/// files need no restart, and a file system that hangs holds up no connection.
+/// Supplies the last value that was read from some TLS files. A thread of its own follows their
+/// changes, so renewed files need no restart, and a file system that hangs holds up no connection.
 public final class TlsReloader<T> implements Supplier<T> {
 
   private static final Logger log = LoggerFactory.getLogger("tls");
 
-  /// Certificates are renewed long before they expire.
+  /// How often certificates are checked for changes. They are renewed long before they expire.
   private static final Duration CONTEXT_INTERVAL = Duration.ofSeconds(1);
 
-  /// People try a certificate right after they have revoked it.
+  /// How often a revocation list is checked. People try a certificate right after revoking it.
   private static final Duration REVOCATIONS_INTERVAL = Duration.ofMillis(100);
 
   private final List<Path> files;
   private final Supplier<T> source;
 
-  /// Whether a result may stay until the files change. A failure may pass without a change.
+  /// Whether a value may stay until the files change. Otherwise they are read again at each check.
   private final Predicate<T> isSound;
 
   private volatile T current;
@@ -95,7 +95,7 @@ public final class TlsReloader<T> implements Supplier<T> {
     return current;
   }
 
-  /// The thread ends when nobody uses the reloader any more.
+  /// Starts the thread that polls the files. It ends when the reloader is garbage collected.
   private static void follow(WeakReference<TlsReloader<?>> reference, Duration interval) {
     // The members of a warm-up end before their certificates do, and their files are then deleted.
     if (Logs.isMuted()) {
