@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads and changes the accounts of one store, and checks its passwords. Any thread may call it.
 final class AccountCalls {
-  /// Upstream etcd does not tell when a password was set. So each is tried this often.
+  /// How often a password is tried against upstream etcd, which does not tell when it was set.
   private static final long CHECK_SECONDS = 15;
 
   /// The users' loops share one read for this time, unless the operator changes the store.
@@ -82,8 +82,8 @@ final class AccountCalls {
     return read.accounts();
   }
 
-  /// Upstream etcd has no owners, and needs a call for each user. Only the built-in users are
-  /// managed there, so only those are read in full.
+  /// Reads the accounts of upstream etcd, which has no owners and needs a call for each user. Only
+  /// the built-in users are managed there, so only their roles are read.
   StoredAccounts readEtcd(MemberEndpoint member, Instant now) {
     var accounts = AccountsResponse.newBuilder().setEnabled(isEnabled(member)).setDecided(true);
     for (String name :

@@ -27,15 +27,15 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The calls that bring a store's accounts to what is wanted. What is right needs none.
+/// Computes the calls that bring a store's accounts to the wanted state; none if they have it.
 public final class AccountRules {
   static final int MAX_FORMER = 3;
 
   private AccountRules() {}
 
-  /// One call, by its request.
+  /// One call to the store. The type of its request selects the method.
   public record Change(Message request) {
-    /// A request may hold a password.
+    /// Names only the type, because a request may hold a password.
     @Override
     public String toString() {
       return request.getDescriptorForType().getName();
@@ -48,8 +48,8 @@ public final class AccountRules {
         : Optional.of(new AccountStep.Update(changes, reason));
   }
 
-  /// The next step that makes an account that of the grant's owner. Old credentials never get new
-  /// permissions, nor new credentials old ones. The owner changes only when both have ended.
+  /// The next step that transfers a user to the grant's owner; empty if it is theirs. Old
+  /// credentials and old permissions end first, so that neither is combined with new ones.
   ///
   /// @param wanted the rotations that stay
   static Optional<AccountStep> takeOver(
@@ -96,7 +96,7 @@ public final class AccountRules {
         && user.getNoPassword() != (wanted.password() == null);
   }
 
-  /// Setting a password ends the user's tokens and watches, so one that works is left alone.
+  /// The call that sets the password; none if it works already, because setting it ends watches.
   private static List<Change> password(ObservedCredentials.Usable wanted) {
     return wanted.password() == null || wanted.accepted()
         ? List.of()
@@ -123,7 +123,7 @@ public final class AccountRules {
             new Change(SetTenantRequest.newBuilder().setRole(role).setTenant(wanted).build()));
   }
 
-  /// The role of a grant, and the roles of those of its users that exist.
+  /// The calls that give a grant's role its permissions, and its existing users their roles.
   static List<Change> permissions(StoredAccounts store, Grant grant) {
     List<Change> changes = role(store, Grant.USER_ROLE + grant.name(), grant.permissions());
     store.family(grant.name()).forEach(user -> changes.addAll(roles(user, grant)));
@@ -152,7 +152,7 @@ public final class AccountRules {
     return changes;
   }
 
-  /// Takes from a user what its grant does not allow. None of these calls needs room.
+  /// The calls that revoke what a grant does not allow. They succeed even in a full store.
   static List<Change> narrow(StoredAccounts store, Grant grant) {
     List<Change> changes = narrow(store, Grant.USER_ROLE + grant.name(), grant.permissions());
     store.family(grant.name()).stream()
@@ -200,8 +200,8 @@ public final class AccountRules {
         AuthRoleGrantPermissionRequest.newBuilder().setName(role).setPerm(permission).build());
   }
 
-  /// A tenant's role is granted before the one with the permissions, so that the quota always
-  /// holds.
+  /// The calls that give a user exactly the grant's roles. A tenant's role is granted before the
+  /// one with the permissions, so that the quota always holds.
   private static List<Change> roles(ListedUser user, Grant grant) {
     var changes = new ArrayList<Change>();
     user.getRolesList().stream()
@@ -255,7 +255,7 @@ public final class AccountRules {
         AuthUserChangePasswordRequest.newBuilder().setName(name).setPassword(password).build());
   }
 
-  /// It also adds a missing role.
+  /// The call that sets a role's owner. It creates the role if that is missing.
   static Change setOwner(String role, String owner) {
     return new Change(SetOwnerRequest.newBuilder().setRole(role).setOwner(owner).build());
   }

@@ -6,7 +6,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// What [AuthRules] and [UserRules] decide.
+/// A step that [AuthRules] or [UserRules] has chosen.
 public sealed interface AccountStep {
   /// Calls to the store, in order. It is safe to stop after any of them.
   ///

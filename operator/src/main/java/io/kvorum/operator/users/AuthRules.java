@@ -34,7 +34,7 @@ public final class AuthRules {
 
   static final Finding CONFIGURING = new Finding(Reason.PROGRESSING, "spec.auth is being applied");
 
-  /// A store can have any number of users, and a status must stay small.
+  /// The length limit for the user names in a warning. A status must stay small.
   private static final int MAX_NAMES_CHARS = 4_000;
 
   private AuthRules() {}
@@ -83,7 +83,8 @@ public final class AuthRules {
     return takeOver.or(() -> AccountRules.provide(seen.store(), grant, builtIn));
   }
 
-  /// They touch no built-in user, so the operator keeps its access.
+  /// The due calls that only take access away. They spare the built-in users, which the operator
+  /// needs.
   private static List<AccountRules.Change> revocations(ObservedAccounts seen, Users users) {
     StoredAccounts store = seen.store();
     List<AccountRules.Change> changes = confine(seen);
@@ -109,8 +110,8 @@ public final class AuthRules {
             && origin.hasRestoredUsers(settings.importFrom() != null));
   }
 
-  /// The users that the cluster needs. Somebody else's root keeps its password until the spec names
-  /// one. Without the admin port the operator needs root itself.
+  /// The built-in users that the operator manages. A root that somebody else made is left alone
+  /// until the spec names a password, unless the operator needs it for lack of an admin port.
   public static List<BuiltInUser> builtIn(ObservedAccounts seen, boolean usesAdminPort) {
     AuthSpec auth = seen.settings().spec().auth();
     String root = BuiltInUser.ROOT.username();
@@ -132,7 +133,8 @@ public final class AuthRules {
     return revocable(store, builtIn).filter(name -> !declared.contains(name)).toList();
   }
 
-  /// Built-in users have no owner in a backup of upstream etcd.
+  /// The names that the operator may delete: managed users, and built-in ones that are no longer
+  /// needed. The latter have no owner in a backup of upstream etcd.
   private static Stream<String> revocable(StoredAccounts store, Set<BuiltInUser> builtIn) {
     return Stream.concat(
             store.managed().filter(store::isRevocable),
@@ -147,8 +149,8 @@ public final class AuthRules {
     return builtIn.stream().anyMatch(user -> user.username().equals(name));
   }
 
-  /// Names the users that the operator leaves as they are, although their access may have been
-  /// revoked: all after a restore, and otherwise those of a tenant that is not in force.
+  /// A warning that names the unmanaged users whose access may have been revoked: all after a
+  /// restore, and otherwise those of a tenant that is not in force. Empty if there are none.
   public static Optional<Finding> undeclared(
       StoredAccounts store, Set<BuiltInUser> builtIn, boolean isRestored) {
     List<String> names =
@@ -177,9 +179,10 @@ public final class AuthRules {
             role -> role.startsWith(Grant.TENANT_ROLE) && store.role(role).getOwner().isEmpty());
   }
 
-  /// A prefix is taken from one tenant's users before another tenant gets it. A tenant's new role
-  /// is added before its old one ends, because the role records its last valid entry. An old role
-  /// that an unmanaged user has only loses its owner, and so keeps the prefix from others.
+  /// The calls that bring the tenants' roles to `spec.auth.tenants`. One tenant loses a prefix
+  /// before another gets it. A new role is added before the old one is deleted, because the role
+  /// records the last valid entry. An old role that an unmanaged user has only loses its owner, and
+  /// so keeps its prefix from others.
   private static List<AccountRules.Change> tenants(ObservedAccounts seen) {
     StoredAccounts store = seen.store();
     List<AccountRules.Change> changes = confine(seen);
@@ -211,7 +214,7 @@ public final class AuthRules {
     return store.managed().filter(name -> name.contains("/"));
   }
 
-  /// Takes from the tenants' users what is outside their prefixes.
+  /// The calls that revoke the permissions of tenants' users outside their prefixes.
   private static List<AccountRules.Change> confine(ObservedAccounts seen) {
     StoredAccounts store = seen.store();
     var changes = new ArrayList<AccountRules.Change>();
@@ -226,8 +229,8 @@ public final class AuthRules {
     return changes;
   }
 
-  /// Moves a user to the role of a new prefix, because a tenant can stall its own loop. A user
-  /// without roles is being created.
+  /// The calls that move a user to the role of its tenant's new prefix. The user's own loop may be
+  /// stalled by the tenant. A user without roles is still being created, and is skipped.
   private static List<AccountRules.Change> keepInTenant(ObservedAccounts seen, String name) {
     String namespace = UserRules.namespace(name);
     TenantLimits tenant = seen.tenant(namespace);
@@ -247,7 +250,8 @@ public final class AuthRules {
     return changes;
   }
 
-  /// Authentication is enabled only when root and the operator can log in.
+  /// The step that enables or disables authentication, if due. Root and the operator must be able
+  /// to log in first. In a closed store it also deletes the managed users that were not verified.
   private static Optional<AccountStep> setAuth(
       ObservedAccounts seen, Map<BuiltInUser, ObservedCredentials> builtIn, Users users) {
     StoredAccounts store = seen.store();

@@ -56,7 +56,7 @@ public final class ClusterAccounts {
   /// No step or confirmation begins after this time, so that accounts hold up no repair.
   private static final Duration TIME_SLICE = Duration.ofSeconds(1);
 
-  /// Longer than a step of a user takes.
+  /// How long the cluster's thread waits for the lock: longer than a step of a user takes.
   private static final long LOCK_TIMEOUT_MILLIS = 2_000;
 
   /// The store is read this often, unless something has changed.
@@ -76,8 +76,8 @@ public final class ClusterAccounts {
   private volatile @Nullable Session session;
   private volatile Instant lastReached;
 
-  /// The operator's own, newest first. Only the password that a restore's Job has read opens the
-  /// restored store, and the Secret may have changed since.
+  /// The operator's recent logins, newest first. Only the password that a restore's Job has read
+  /// opens the restored store, and the Secret may have changed since.
   private volatile List<AuthenticateRequest> recentLogins = List.of();
 
   // Only the cluster's thread uses these.
@@ -120,11 +120,11 @@ public final class ClusterAccounts {
     }
   }
 
-  /// A cluster, and what is remembered of its store. A restore changes the ID, and ends that
-  /// memory.
+  /// A cluster, and what is cached about its store. A restore changes the ID, and drops the cache.
   ///
   /// @param verified the users that were compared with the store while it was closed
-  /// @param last is reused, because comparing all tenants with each other is slow
+  /// @param last the last observation. It is reused, because comparing all tenants with each other
+  ///   is slow
   record Session(
       Cluster cluster,
       AccountCalls calls,
@@ -294,7 +294,7 @@ public final class ClusterAccounts {
     return false;
   }
 
-  /// Without an admin port, a restore's Job needs this password before any member runs.
+  /// Creates the operator's password early if there is no admin port. A restore's Job needs it.
   private void maybeCreateOwnSecret(ClusterSettings settings) {
     if (settings.wantsAuth() && !settings.hasAdminPort() && !settings.spec().paused()) {
       UserCredentials own = read(settings, UserSecret.of(settings, BuiltInUser.OPERATOR, true));
@@ -304,7 +304,8 @@ public final class ClusterAccounts {
     }
   }
 
-  /// The first change of the store takes the lock, and is then decided again.
+  /// Performs steps for one time slice, and returns whether more are due. Before the first change
+  /// it takes the exclusive lock, and decides again.
   private boolean takeSteps(Session current, Set<String> adopting) throws InterruptedException {
     ClusterSettings settings = current.cluster().settings();
     var secrets = new HashMap<String, UserCredentials>();
@@ -372,7 +373,8 @@ public final class ClusterAccounts {
             Duration.between(since, clock.instant()).abs()));
   }
 
-  /// Asks the API server. The order is random, so that names without an answer starve no others.
+  /// The orphans whose StoreUser the API server confirms to be absent. They are asked for in random
+  /// order, so that names without an answer starve no others.
   private Set<String> confirmAbsent(Naming cluster, List<String> orphans) {
     var id = new ResourceID(cluster.cluster(), cluster.namespace());
     var users = client.resources(StoreUser.class);

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// What a user is to have in the store.
+/// The owner, permissions and roles that a user should have in the store.
 ///
 /// @param name without the number of a rotation
 /// @param owner the UID of its StoreUser, or [#CLUSTER]
@@ -30,7 +30,8 @@ public record Grant(
     return new Grant(name, CLUSTER, true, List.of(), null);
   }
 
-  /// It has the prefix, because a backup has no other place for that.
+  /// The name of a tenant's role. It contains the prefix, because a backup has no other place for
+  /// it.
   static String tenantRole(String namespace, TenantLimits tenant) {
     return TENANT_ROLE + namespace + ":" + tenant.getPrefix().toStringUtf8();
   }

@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What a user's Secrets say.
+/// The credentials that were read from a user's Secrets.
 ///
 /// @param usable null if they yield no credentials
 /// @param fault what is wrong with them

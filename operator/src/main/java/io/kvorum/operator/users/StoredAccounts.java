@@ -53,7 +53,7 @@ public record StoredAccounts(
     return suffixes(prefix).stream().map(uid -> prefix + uid).toList();
   }
 
-  /// An empty role if there is none.
+  /// The role of this name; an empty one if there is none.
   ListedRole role(String name) {
     return roles.getOrDefault(name, ListedRole.getDefaultInstance());
   }

@@ -33,6 +33,8 @@ public final class TenantRules {
       SortedSet<String> foreign,
       @Nullable Finding fault) {}
 
+  /// Returns the tenants that follow from the spec and the store.
+  ///
   /// @param isRestored whether the store may have prefixes that were revoked after its backup
   static Tenants inForce(ClusterSettings settings, StoredAccounts store, boolean isRestored) {
     List<AuthSpec.Tenant> listed = listed(settings);
@@ -79,7 +81,7 @@ public final class TenantRules {
     return role.startsWith(Grant.TENANT_ROLE + namespace + ":");
   }
 
-  /// An import or a backup has it only in the role's name.
+  /// A tenant role's prefix. After an import or a restore, only the role's name has it.
   private static ByteString prefix(ListedRole role) {
     String[] parts = role.getName().split(":", 4);
     return !role.hasTenant() && role.getName().startsWith(Grant.TENANT_ROLE) && parts.length == 4
@@ -87,7 +89,7 @@ public final class TenantRules {
         : role.getTenant().getPrefix();
   }
 
-  /// Names a role that has keys of this entry and is not the entry's own, and the remedy.
+  /// The message for an entry whose prefix overlaps that of another role; empty if none does.
   private static Optional<String> overlap(List<ListedRole> roles, AuthSpec.Tenant entry) {
     return roles.stream()
         .filter(role -> !prefix(role).isEmpty())

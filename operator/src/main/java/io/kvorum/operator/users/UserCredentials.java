@@ -88,7 +88,7 @@ final class UserCredentials {
     return draft != null && draft.before() == null;
   }
 
-  /// Returns why it has failed, if it has.
+  /// Writes the Secret. Returns the failure, or empty on success.
   Optional<Finding> write() {
     try {
       draft = Objects.requireNonNull(draft).write(client);
@@ -99,7 +99,7 @@ final class UserCredentials {
     }
   }
 
-  /// The message of a rejected Secret could quote its content.
+  /// Records a failed call without its message, which could quote the Secret's content.
   private void fail(KubernetesClientException e) {
     draft = null;
     fault =

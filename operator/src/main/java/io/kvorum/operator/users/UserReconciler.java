@@ -57,7 +57,7 @@ public final class UserReconciler implements Reconciler<StoreUser> {
   /// Bounds the users' load on the API server and the members.
   private static final int MAX_CONCURRENT_PASSES = 8;
 
-  /// A rotation takes four, and a restore up to ten.
+  /// The most steps in one pass. A rotation takes four, and a restore up to ten.
   private static final int MAX_STEPS_PER_PASS = 11;
 
   /// The errors that say nothing about the request. Logins expire, and are renewed.
@@ -156,7 +156,7 @@ public final class UserReconciler implements Reconciler<StoreUser> {
     return UpdateControl.<StoreUser>noUpdate().rescheduleAfter(delay);
   }
 
-  /// Returns false if it must be repeated soon.
+  /// Reconciles one user, and writes its status. Returns false if that must be repeated soon.
   boolean pass(StoreUser user, List<StoreUser> namesakes) {
     var status = new UserStatuses(client, user, clock.instant());
     ClusterAccounts accounts = clusters.get(clusterOf(user));
@@ -194,8 +194,8 @@ public final class UserReconciler implements Reconciler<StoreUser> {
     }
   }
 
-  /// Secrets are read and written without the lock, because a tenant's admission policies may be
-  /// slow.
+  /// Performs the user's steps, and returns false if more are due. Secrets are read and written
+  /// without the lock, because a tenant's admission policies may be slow.
   private boolean takeSteps(
       ClusterAccounts accounts,
       ClusterAccounts.Session session,
@@ -260,14 +260,14 @@ public final class UserReconciler implements Reconciler<StoreUser> {
     return false;
   }
 
-  /// A stale cache must not bring back a deleted user, or a revoked permission.
+  /// Whether the API server has this version of the object. A stale one could undo a revocation.
   private boolean isCurrent(StoreUser user) {
     StoreUser there = client.resource(user).get();
     return there != null
         && there.getMetadata().getResourceVersion().equals(user.getMetadata().getResourceVersion());
   }
 
-  /// After a start of the operator, a cluster may only not have been observed yet.
+  /// Whether the API server lacks the user's cluster. Just after a start, the cache cannot tell.
   private boolean isClusterGone(StoreUser user) {
     try {
       StoreCluster there =

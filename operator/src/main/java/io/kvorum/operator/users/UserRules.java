@@ -32,11 +32,11 @@ import org.jspecify.annotations.Nullable;
 public final class UserRules {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
-  /// With the number of a rotation, it must fit into a certificate's common name.
+  /// The longest name of a user with a certificate. With a rotation's number it must fit the CN.
   private static final int MAX_CERTIFIED_NAME = 55;
 
-  /// Members and the operator keep all accounts in memory. A tenant may have about 500 users with a
-  /// few permissions each, counted in bytes.
+  /// The limit on a tenant's accounts, in bytes: about 500 users with a few permissions each.
+  /// Members and the operator keep all accounts in memory.
   private static final int MAX_TENANT_COST = 300_000;
 
   private static final int USER_COST = 500;
@@ -86,7 +86,7 @@ public final class UserRules {
         : null;
   }
 
-  /// The names that these objects keep from being revoked.
+  /// The user names that these objects declare. Such users are not revoked.
   public static Set<String> declared(Stream<StoreUser> users) {
     return users
         .filter(user -> !user.isMarkedForDeletion())
@@ -142,7 +142,7 @@ public final class UserRules {
             () -> store.isManaged(name) ? AccountRules.narrow(store, evaluation.grant()) : List.of());
   }
 
-  /// A tenant's new prefix may wait long for room in the store. Its users' revocations do not.
+  /// The revocations that are due while an obstacle blocks the rest, as when the store is full.
   Optional<AccountStep> revokeDespiteObstacle(Instant now) {
     if (tenant == null || !store.enabled() || seen.closed() || !isOwner(user)) {
       return Optional.empty();
@@ -219,7 +219,7 @@ public final class UserRules {
     return own == null ? List.of() : AccountRules.role(store, own, List.of());
   }
 
-  /// Only the status knows of an earlier rotation that was deleted by hand.
+  /// Whether an earlier rotation is still valid. Only the status knows if it was deleted by hand.
   private boolean stillWorks(String username, Instant now) {
     StoreUserStatus status = Objects.requireNonNullElse(user.getStatus(), StoreUserStatus.EMPTY);
     List<String> previous = status.previousUsernames();
@@ -231,7 +231,7 @@ public final class UserRules {
             && now.isBefore(until));
   }
 
-  /// Ends an overlap when the status says, for a user whose Secret cannot tell.
+  /// The calls that delete earlier rotations once the status says that their overlap has ended.
   private List<AccountRules.Change> overdue(Instant now) {
     StoreUserStatus status = Objects.requireNonNullElse(user.getStatus(), StoreUserStatus.EMPTY);
     List<String> previous = status.previousUsernames();
@@ -261,7 +261,8 @@ public final class UserRules {
     return GoDuration.parse(user.getSpec().credentials().overlap());
   }
 
-  /// A user keeps its last credentials, but not those of a deleted StoreUser with its name.
+  /// The step if no new credentials can be issued. The last ones stay, unless a deleted StoreUser
+  /// had them.
   private AccountStep withoutCredentials(Grant grant, Finding why) {
     List<AccountRules.Change> changes = List.of();
     if (isOwner(user)) {
@@ -356,9 +357,9 @@ public final class UserRules {
       }
     }
     // An adoption would leave the user's clients only the valid permissions.
-    return Optional.ofNullable(evaluation.fault())
-        .filter(_ -> !store.isManaged(name))
-        .filter(why -> why.equals(TOO_MANY) || !store.family(name).isEmpty());
+    Finding fault = evaluation.fault();
+boolean blocks = TOO_MANY.equals(fault) || !store.family(name).isEmpty();
+return blocks && !store.isManaged(name) ? Optional.ofNullable(fault) : Optional.empty();
   }
 
   private Optional<Finding> awaitCluster() {
@@ -371,8 +372,8 @@ public final class UserRules {
     return Optional.of(new Finding(reason, why));
   }
 
-  /// While a permission is invalid, the user keeps those that it has, so that a mistake stops no
-  /// application. Restored ones may have been revoked, and are not kept.
+  /// Computes the grant from the spec. While a permission is invalid, the user keeps those that it
+  /// has, so that a mistake stops no application. Restored ones may have been revoked, and go.
   Evaluation evaluate() {
     StoreUserSpec spec = user.getSpec();
     var granted = new LinkedHashMap<Permission, Permission>();
@@ -440,7 +441,7 @@ public final class UserRules {
         .toList();
   }
 
-  /// It counts what the store has, so no order of edits gets past the limit.
+  /// Whether these permissions would take the tenant beyond [#MAX_TENANT_COST] in the store.
   private boolean exceedsLimit(List<Permission> added) {
     String roles = Grant.USER_ROLE + namespace + "/";
     int more = bytes(added) + (store.roles().containsKey(Grant.USER_ROLE + name) ? 0 : USER_COST);
@@ -474,7 +475,7 @@ public final class UserRules {
             .build();
   }
 
-  /// No byte of UTF-8 is 0xFF, so the last one can be raised.
+  /// The range of all keys with a prefix. No byte of UTF-8 is 0xFF, so the last one can be raised.
   private static Permission ofPrefix(ByteString prefix) {
     if (prefix.isEmpty()) {
       return Permission.newBuilder().setKey(ZERO).setRangeEnd(ZERO).build();
@@ -504,7 +505,7 @@ public final class UserRules {
     return range.getKey().startsWith(prefix.getKey()) && !endsAfter(range, prefix.getRangeEnd());
   }
 
-  /// In etcd's notation, a single zero means that a range has no end.
+  /// Whether the range ends after the key. An end of one zero byte means none, as in etcd.
   private static boolean endsAfter(Permission range, ByteString key) {
     return range.getRangeEnd().equals(ZERO)
         || ByteString.unsignedLexicographicalComparator().compare(range.getRangeEnd(), key) > 0;

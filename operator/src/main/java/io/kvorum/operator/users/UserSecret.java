@@ -59,7 +59,7 @@ record UserSecret(
     @Nullable SecretKeyRef given,
     String prefix,
     Duration overlap) {
-  /// bcrypt reads no more.
+  /// The longest password. bcrypt ignores further bytes.
   private static final int MAX_PASSWORD_BYTES = 72;
 
   /// A longer value counts as missing, and is never parsed. The operator's are below 2 KiB.
@@ -68,7 +68,7 @@ record UserSecret(
   /// With a number, the key of `USERNAME:PASSWORD` of an earlier rotation. A restore needs them.
   private static final String PREVIOUS = "previous-";
 
-  /// Its certificate opens a connection and names no user.
+  /// The subject of a certificate that only opens a connection, and names no user.
   private static final X500Principal NO_USER = new X500Principal("O=kvorum");
 
   /// The Secret cannot be made until somebody acts.
@@ -117,7 +117,7 @@ record UserSecret(
       }
     }
 
-    /// Returns the draft as it is afterwards.
+    /// Creates or updates the Secret, and returns the draft as it is afterwards.
     Draft write(KubernetesClient client) {
       if (before == null) {
         client.resource(wanted).create();
@@ -149,8 +149,8 @@ record UserSecret(
         UserRules.overlap(user));
   }
 
-  /// Without an admin port only these passwords open the volumes that a deleted cluster leaves, so
-  /// they stay too.
+  /// The Secret of a built-in user. Without an admin port it outlives the cluster if the volumes
+  /// do, because only its password opens them.
   static UserSecret of(ClusterSettings settings, BuiltInUser user, boolean isEnabled) {
     ObjectMeta metadata =
         new ObjectMetaBuilder()
@@ -175,7 +175,7 @@ record UserSecret(
         Duration.ZERO);
   }
 
-  /// Reads the Secrets, and keeps what is still right in this one.
+  /// Reads the Secrets, and returns this one as it should be. Values that are still valid stay.
   Draft draft(
       KubernetesClient client,
       ClusterSettings settings,
@@ -248,7 +248,7 @@ record UserSecret(
     return draft;
   }
 
-  /// Kubernetes may not have collected the Secret of a deleted StoreUser with this name yet.
+  /// Whether the Secret is left from a deleted StoreUser with this name.
   private boolean isOfDeletedUser(Secret secret) {
     return secret.getMetadata().getOwnerReferences().stream()
         .filter(owner -> owner.getKind().equals(HasMetadata.getKind(StoreUser.class)))
@@ -278,7 +278,7 @@ record UserSecret(
     return found;
   }
 
-  /// `echo` and editors end a file with a line break, which nobody means as part of a password.
+  /// Reads the password from the user's own Secret, without the line break that `echo` adds.
   private String givenPassword(KubernetesClient client, SecretKeyRef from) throws Unusable {
     Secret secret = read(client, from.name());
     if (secret == null) {

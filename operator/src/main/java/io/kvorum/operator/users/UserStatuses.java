@@ -25,7 +25,7 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
   private static final Set<Reason> PASSING =
       Set.of(Reason.PROGRESSING, Reason.NO_QUORUM, Reason.PAUSED);
 
-  /// A tenant's usage changes all the time. About this many of its users get it in each interval.
+  /// About how many of a tenant's users get its usage in each interval. It changes all the time.
   private static final int USAGE_UPDATES = 16;
 
   private StoreUserStatus before() {
@@ -90,8 +90,8 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
             quota == 0 ? null : quota));
   }
 
-  /// A certificate from another CA logs in as any user with its name. Nothing tells whether a
-  /// deleted StoreUser had the name.
+  /// The status's caveat for an external CA, or an empty string. Its certificate for a deleted
+  /// StoreUser of this name would still log in, and nothing tells whether there was one.
   private String earlierCertificates(ClusterSettings settings) {
     return !settings.asksForCertificates(Plane.CLIENT)
             || settings.tls(Plane.CLIENT).source() == TlsSpec.Source.OPERATOR
