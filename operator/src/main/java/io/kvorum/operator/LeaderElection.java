@@ -92,11 +92,10 @@ public final class LeaderElection {
     }
   }
 
-  /// The Lease outlives the operator, and no other Kubernetes has its UID.
+  /// The UID of the Lease, which outlives the operator; empty without leader election or a Lease.
   Optional<String> leaseUid() {
-    return Optional.of(LEASE)
-        .filter(_ -> options.electLeader())
-        .map(name -> client.leases().inNamespace(options.leaseNamespace()).withName(name).get())
-        .map(lease -> lease.getMetadata().getUid());
+    if (!options.electLeader()) { return Optional.empty(); }
+var leases = client.leases().inNamespace(options.leaseNamespace());
+return Optional.ofNullable(leases.withName(LEASE).get()).map(lease -> lease.getMetadata().getUid());
   }
 }

@@ -59,6 +59,7 @@ public record ScheduleState(
 
   /// When the last run that succeeded began; empty if the destination has no backup.
   public Optional<Instant> savedAt() {
-    return Optional.of(lastRun(BackupType.DELTA).servedAt()).filter(_ -> coverage.newest() != null);
+    Instant servedAt = lastRun(BackupType.DELTA).servedAt();
+return coverage.newest() == null ? Optional.empty() : Optional.of(servedAt);
   }
 }

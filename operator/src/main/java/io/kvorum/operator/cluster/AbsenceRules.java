@@ -11,7 +11,7 @@ import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import org.jspecify.annotations.Nullable;
 
-/// Says when caches are not evidence enough, because they may lack an object that exists. The
+/// Says when a decision must be confirmed, because the caches may lack an object that exists. The
 /// cluster is then observed again through the API server, and only the second decision counts.
 final class AbsenceRules {
   private AbsenceRules() {}

@@ -31,9 +31,7 @@ final class AdoptionRules {
               && (s.desired().existingVolumes() == StorageSpec.ExistingVolumes.ADOPT
                   || earlier.volumes().getFirst().stream()
                       .anyMatch(name -> s.member(name) != null));
-      return Optional.<Step>of(
-              new Step.AdoptMembers("more volumes of the previous cluster have come"))
-          .filter(_ -> areLate);
+      return areLate ? Optional.of(new Step.AdoptMembers("more volumes of the previous cluster have come")) : Optional.empty();
     }
     if (!earlier.ending().isEmpty()) {
       return Optional.of(
@@ -68,8 +66,8 @@ final class AdoptionRules {
     };
   }
 
-  /// Only a previous cluster's volumes can be ignored. If this one has volumes and no record, the
-  /// record was lost, and starting empty would form a second cluster.
+  /// Applies `existingVolumes: Ignore`. It waits if the volumes are this cluster's own: its record
+  /// was lost then, and starting empty would form a second cluster.
   private static Optional<Step> ignore(Situation s) {
     return s.hasVolumesWithoutRecord()
         ? Optional.of(
@@ -79,8 +77,8 @@ final class AdoptionRules {
         : Optional.empty();
   }
 
-  /// The volumes of several clusters cannot be adopted together, because one cluster's data would
-  /// be lost.
+  /// Applies `existingVolumes: Adopt`. It waits if the volumes are of several clusters, because one
+  /// cluster's data would be lost.
   private static Step adopt(Situation s, ObservedState.Earlier earlier, List<String> volumes) {
     String reason = "spec.storage.existingVolumes is Adopt";
     if (earlier.areSeveral()) {

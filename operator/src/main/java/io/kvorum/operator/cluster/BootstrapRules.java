@@ -43,8 +43,8 @@ final class BootstrapRules {
             .orElseGet(() -> announce(s)));
   }
 
-  /// The first member's StoreMember fixes its peer URL. So it is not created while the Pod would be
-  /// rejected, because the edit that fixes the spec may change the URL's scheme.
+  /// The next step towards the first StoreMember. It waits while the Pod would be rejected, because
+  /// that object fixes the peer URL, and the edit that repairs the spec may change its scheme.
   private static Step announce(Situation s) {
     if (!s.observed().rejected().acceptsPod()) {
       return s.awaitAcceptedPod();

@@ -158,8 +158,8 @@ final class OperationRules {
         : running(request, now.member(), now.memberId());
   }
 
-  /// Succeeds only after the old member is cleaned up. Replacing a healthy member fails if another
-  /// member needs repair.
+  /// The progress of a running replacement. It succeeds once the old member is cleaned up. It fails
+  /// if that member is healthy and another needs repair.
   private static Progress followReplacement(Situation s, OperationRequest request) {
     Progress now = request.progress();
     Optional<ListedMember> down =
@@ -218,7 +218,7 @@ final class OperationRules {
         : request.progress().to(Phase.WAITING, reason, message);
   }
 
-  /// The clock may have been set back.
+  /// Whether the request began longer ago than this, or as far ahead: the clock may be set back.
   private static boolean isOlderThan(Situation s, OperationRequest request, Duration age) {
     return request.startedAt() != null
         && Duration.between(request.startedAt(), s.observed().now()).abs().compareTo(age) > 0;

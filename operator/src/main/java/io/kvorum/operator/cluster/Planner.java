@@ -37,10 +37,10 @@ import java.util.stream.Stream;
 /// member is added only while all voters are healthy, as etcd's reconfiguration checks require.
 public final class Planner {
 
-  /// Clients wait during a cut-over, so its steps go first in every mode.
+  /// The urgent steps of a cut-over. They go first in every mode, because clients wait for them.
   private static final Rule CUT_OVER = repair(StandbyRules::urgent);
 
-  /// The record of a recovery is lost, and only a person knows which data is wanted.
+  /// The mode after the record of a recovery is lost. Only a person knows which data is wanted.
   private static final List<Rule> STATE_LOST =
       List.of(
           CUT_OVER,
@@ -53,7 +53,7 @@ public final class Planner {
           repair(StandbyRules::next),
           change(_ -> Optional.of(new Step.Done("spec.paused is true"))));
 
-  /// The cluster deals with what a lost record, or a previous cluster of its name, has left.
+  /// The mode for what a lost record, or a previous cluster of this name, has left.
   private static final List<Rule> ADOPTING =
       List.of(
           CUT_OVER,

@@ -59,8 +59,8 @@ final class SupportRules {
                     : "the cluster is not bootstrapped yet"));
   }
 
-  /// A cluster whose volumes are deleted with it needs a finalizer, so that the operator can read
-  /// the policy at that time. Until then the volumes have no owner.
+  /// Adds or removes the finalizer. A cluster whose volumes are deleted with it needs one, so that
+  /// the operator can read the policy at that time. Until then the volumes have no owner.
   private static Optional<Step> finalizer(Situation s) {
     ObservedState.Supports there = s.observed().supports();
     if (!s.desired().retention().keepOnClusterDelete()) {
@@ -82,8 +82,8 @@ final class SupportRules {
         : Optional.empty();
   }
 
-  /// The budget is the quorum of the current or the desired voters, whichever is larger. With one
-  /// or two voters it allows one eviction, because it would otherwise block the drain forever.
+  /// Sets the disruption budget to the quorum of the current or the desired voters, whichever is
+  /// larger. With one or two voters it allows one eviction, or it would block a drain for ever.
   private static Optional<Step> disruptionBudget(Situation s) {
     if (!s.listKnown() && s.clusterRecord().bootstrapped()) {
       return Optional.empty();

@@ -22,9 +22,9 @@ final class WorkVolumes {
 
   /// The claim to ask for; empty if an emptyDir will do.
   static Optional<JobSpec.WorkVolume> claim(ClusterSettings settings) {
-    var size = new Quantity(COPIES * Math.ceilDiv(settings.quotaBytes(), GIBIBYTE) + "Gi");
-    return Optional.of(new JobSpec.WorkVolume(size, settings.spec().storage().storageClassName()))
-        .filter(_ -> applies(settings));
+    if (!applies(settings)) { return Optional.empty(); }
+var size = new Quantity(COPIES * Math.ceilDiv(settings.quotaBytes(), GIBIBYTE) + "Gi");
+    return Optional.of(new JobSpec.WorkVolume(size, settings.spec().storage().storageClassName()));
   }
 
   /// Without a provisioner, a claim would wait forever or take the spare disk of a member. With the

@@ -86,7 +86,7 @@ public final class ConditionList {
 
   /// The words of a condition, if it is true.
   public static Optional<Finding> ifTrue(@Nullable List<Condition> conditions, ConditionType type) {
-    return finding(conditions, type).filter(_ -> holds(conditions, type));
+    return holds(conditions, type) ? finding(conditions, type) : Optional.empty();
   }
 
   public static boolean hasReason(

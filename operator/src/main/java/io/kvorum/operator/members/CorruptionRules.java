@@ -39,15 +39,15 @@ public final class CorruptionRules {
         .map(listed -> MembershipRules.removeReplaced(s, listed, DIFFERS, DIFFERS));
   }
 
-  /// Any member may have wrong data, also a learner that copied it. A single voter is never
+  /// Whether a CORRUPT alarm casts doubt on all members, learners included. A single voter is never
   /// compared.
   static boolean doubtsData(Situation s) {
     return alarms(s).findAny().isPresent() && s.voters().size() > 1;
   }
 
-  /// A removal must not decide whose data wins: the same hash has a quorum before and after it.
-  /// Until the hashes are known, only a broken voter may leave, if the quorum stays as large or the
-  /// members have decided.
+  /// Whether the voter may be removed without deciding whose data wins: the same hash has a quorum
+  /// before and after. Until the hashes are known, only a broken voter may leave, and only if the
+  /// quorum stays as large or a majority has raised the alarm.
   static boolean mayLose(Situation s, ListedMember voter) {
     int quorum = Situation.quorum(s.voters().size() - 1);
     List<String> staying =
@@ -62,8 +62,8 @@ public final class CorruptionRules {
                     || alarms(s).allMatch(StoreAlarm::byMajority)));
   }
 
-  /// Its data cannot settle a tie, or its restarts may keep the comparison from ending. Such a copy
-  /// may be sound, so only the owner gives it up.
+  /// Whether a voter that is due for replacement cannot be compared: its data is lost or damaged,
+  /// or it crash-loops. The last may have a sound copy, so it counts only if the owner asks.
   private static boolean isBroken(Situation s, ListedMember voter) {
     return MembershipRules.due(s, voter)
         && (s.diagnose(voter).dataIsLost()
@@ -117,10 +117,7 @@ public final class CorruptionRules {
   public static Optional<String> progress(Situation s) {
     List<String> hashes = s.voters().stream().map(CorruptionRules::hash).toList();
     int running = Collections.frequency(hashes, MemberHealth.HASHING);
-    return Optional.of(
-            "the operator compares the voters: %d of %d are still hashing their data"
-                .formatted(running, hashes.size()))
-        .filter(_ -> running > 0);
+    return running == 0 ? Optional.empty() : Optional.of("the operator compares the voters: %d of %d are still hashing their data".formatted(running, hashes.size()));
   }
 
   private static boolean mayRemove(Situation s, ListedMember listed) {
@@ -129,8 +126,8 @@ public final class CorruptionRules {
   }
 
   private static Optional<ListedMember> differing(Situation s) {
-    return soundHash(s)
-        .filter(_ -> allAreHashed(s))
+    if (!allAreHashed(s)) { return Optional.empty(); }
+return soundHash(s)
         .flatMap(
             sound -> s.voters().stream().filter(listed -> !hash(listed).equals(sound)).findFirst());
   }

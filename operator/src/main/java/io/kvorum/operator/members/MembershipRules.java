@@ -39,8 +39,8 @@ public final class MembershipRules {
   private MembershipRules() {}
 
   /// Pauses a move while voters are unhealthy but not down, as after one missed call. No [Move] is
-  /// due then, so the later rules would remove the successor as surplus. A learner that gets on is
-  /// kept however long it has taken, because it does not count towards the quorum.
+  /// due then, so the later rules would remove the successor as surplus. A learner that makes
+  /// progress is kept however long it has taken, because it does not count towards the quorum.
   public static Optional<Step> pauseMove(Situation s) {
     boolean catchesUp = s.ownVoters().size() == s.size() && s.hasLearnerUnderWay();
     boolean moves =
@@ -115,7 +115,8 @@ public final class MembershipRules {
             .isPresent();
   }
 
-  /// The quorum must not depend on a degraded voter for as long as a drain or a person may take.
+  /// The voter to remove: the degraded one that is being replaced if `victim` stays away for long,
+  /// and otherwise `victim`. The quorum must not depend on a degraded voter during a drain.
   private static ListedMember orDegradedVoter(Situation s, ListedMember victim) {
     ObservedMember member = Objects.requireNonNull(victim.member());
     boolean staysAway =
@@ -200,7 +201,7 @@ public final class MembershipRules {
     return s.within(ChangeType.REMOVE_MEMBER, victim.name(), reason, step);
   }
 
-  /// Every removal of a voter depends on this.
+  /// Whether a healthy quorum with the same data remains without the voter. Each removal asks this.
   private static boolean mayLose(Situation s, ListedMember voter) {
     return s.mayLose(voter) && CorruptionRules.mayLose(s, voter);
   }
@@ -250,8 +251,9 @@ public final class MembershipRules {
     return !listed.healthy() && (requested || s.remediation(member).isDue());
   }
 
-  /// Names the new member first. If the old member's data may be intact, the new Pod must also
-  /// start before the old member is removed, because the same cause may stop both.
+  /// The next step in replacing a failed voter. The new member is named first. If the old member's
+  /// data may be intact, the new Pod must also start before the old member is removed, because the
+  /// same cause may stop both.
   private static Step replace(Situation s, ListedMember failed) {
     MemberDiagnosis diagnosis = s.diagnose(failed);
     String why =
@@ -274,14 +276,8 @@ public final class MembershipRules {
           ChangeType.REPLACE_MEMBER,
           "replaces " + failed.name() + " because " + why);
     }
-    return Optional.of(successor.get())
-        .filter(_ -> !diagnosis.dataIsLost())
-        .flatMap(
-            name -> failed.healthy() || holdsCapacity(failed) ? prepare(s, name) : place(s, name))
-        .orElseGet(() ->
-            s.leads(failed)
-                ? moveLeader(s, failed, why)
-                : new Step.RemoveMember(failed.name(), failed.entry().id(), why));
+    if (!diagnosis.dataIsLost()) { String name = successor.get(); Optional<Step> preparation = failed.healthy() || holdsCapacity(failed) ? prepare(s, name) : place(s, name); if (preparation.isPresent()) { return preparation.get(); } }
+return s.leads(failed) ? moveLeader(s, failed, why) : new Step.RemoveMember(failed.name(), failed.entry().id(), why);
   }
 
   /// The voter's replacement, if it begins now.
@@ -400,7 +396,7 @@ public final class MembershipRules {
         .or(() -> steps.stream().findFirst());
   }
 
-  /// A learner that the operator did not add is left alone, but it blocks new members.
+  /// The next step for a learner. One that the operator did not add stays, but blocks new members.
   private static Optional<Step> promoteOrRemove(Situation s, ListedMember learner) {
     if (learner.member() != null) {
       return Optional.of(promoteOrRemove(s, learner, learner.member()));
@@ -489,7 +485,7 @@ public final class MembershipRules {
         && !s.observed().now().isBefore(limit);
   }
 
-  /// A learner that has been catching up for long must not lose that for one missed call.
+  /// Whether a silent learner may only be busy. One missed call must not cost it a long catch-up.
   private static boolean mayBeBusy(Situation s, ObservedMember learner) {
     StoreMemberRecord.Outage outage = learner.record().outage();
     return learner.record().phase() == MemberPhase.LEARNER
@@ -500,8 +496,8 @@ public final class MembershipRules {
             || s.observed().now().isBefore(outage.since().plus(LEARNER_SILENCE_LIMIT)));
   }
 
-  /// A learner has no vote and blocks other new members, so a lost node is not waited for. One that
-  /// has never run and fits no node is different: the next one would not fit either.
+  /// Whether a learner's node is lost. It blocks other new members, so it is not waited for. One
+  /// that has never run and fits no node does not count: the next would not fit either.
   private static boolean hasLostItsNode(ListedMember listed, ObservedMember learner) {
     return learner.pod() instanceof PodState.Present pod
         && switch (pod.node()) {
@@ -517,7 +513,7 @@ public final class MembershipRules {
     return isJoining(s, name) ? step : s.begin(ChangeType.ADD_MEMBER, name, reason);
   }
 
-  /// Two learners that join together share one operation.
+  /// Whether an operation that adds this member runs. Two learners that join together share one.
   private static boolean isJoining(Situation s, String name) {
     return s.operationIs(ChangeType.REPLACE_MEMBER, name)
         || s.listedMembers().stream()
@@ -541,7 +537,7 @@ public final class MembershipRules {
     if (s.healthyVoters() < s.voters().size()) {
       return Optional.of(new Step.Wait("a member can be added only while all voters are healthy"));
     }
-    Optional<Move> move = s.move().filter(_ -> s.ownVoters().size() == s.size());
+    Optional<Move> move = s.ownVoters().size() == s.size() ? s.move() : Optional.empty();
     return Optional.of(
         s.operation()
             .filter(o -> o.type() == ChangeType.ADD_MEMBER || o.type() == ChangeType.REPLACE_MEMBER)
@@ -583,12 +579,8 @@ public final class MembershipRules {
   }
 
   private static String reasonToAdd(Situation s) {
-    if (s.move().isPresent()) {
-      return s.move()
-          .filter(_ -> s.ownVoters().size() == s.size())
-          .map(move -> "replaces %s because %s".formatted(move.voter().name(), move.why()))
-          .orElseGet(() -> count(s));
-    }
+    Move move = s.move().orElse(null);
+if (move != null) { return s.ownVoters().size() == s.size() ? "replaces %s because %s".formatted(move.voter().name(), move.why()) : count(s); }
     return s.leaving()
         .map(listed ->
             s.isToBeReplaced(listed)

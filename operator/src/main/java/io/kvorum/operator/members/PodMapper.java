@@ -274,7 +274,7 @@ public final class PodMapper {
   private static Optional<Instant> dueAt(Pod pod) {
     return Optional.ofNullable(pod.getMetadata().getDeletionTimestamp())
         .map(Instant::parse)
-        .or(() -> Optional.of(readinessSince(pod)).filter(_ -> isBeingCreated(pod)));
+        .or(() -> isBeingCreated(pod) ? Optional.of(readinessSince(pod)) : Optional.empty());
   }
 
   /// Whether the Pod is scheduled but its containers have not started yet.

@@ -47,8 +47,8 @@ public final class RecordRules {
             .flatMap(member -> remember(s, member)));
   }
 
-  /// A replacement is a fact once its member has left. The retention policy needs that fact after
-  /// the operation has ended.
+  /// Records the running replacement once its member has left. The retention policy needs that
+  /// after the operation has ended.
   private static Optional<Step> rememberReplacement(Situation s) {
     return s.replacement()
         .filter(running ->
@@ -92,8 +92,8 @@ public final class RecordRules {
                 s.clusterRecord().seeing(seen), "recording what the members report"));
   }
 
-  /// A member's entry follows the spec once the member runs with it. It gets stricter as soon as
-  /// its next Pod would: when the spec is proven, or the cluster wakes.
+  /// Each member's client TLS, to be recorded. It follows the spec once the member runs with it. It
+  /// gets stricter earlier: when the Pod settings are proven, or the cluster wakes.
   private static Map<String, TlsSpec.ClientAuth> clientTls(Situation s) {
     var all = new TreeMap<>(s.clusterRecord().lastSeen().clientTls());
     all.keySet().removeIf(name -> s.listKnown() && s.member(name) == null);
@@ -218,8 +218,8 @@ public final class RecordRules {
         diagnosis.why());
   }
 
-  /// A member is down only if the operator and the kubelet agree: it is silent or cut off, and its
-  /// Pod is not ready.
+  /// Whether the operator and the kubelet agree that the member is down: it is silent or has no
+  /// leader, and its Pod is not ready.
   private static boolean isDown(ObservedMember member) {
     return !member.seesLeader() && !member.isReady();
   }
@@ -258,7 +258,7 @@ public final class RecordRules {
     return learned.reason().equals(old.reason()) ? "it is still down" : learned.reason();
   }
 
-  /// A volume is this store's once its member has followed the same leader as a quorum.
+  /// Marks volumes as this store's, once their members have followed the same leader as a quorum.
   public static Stream<Step> confirmVolumes(Situation s) {
     return s.listedMembers().stream()
         .filter(listed -> followsQuorum(s, listed))
@@ -276,7 +276,7 @@ public final class RecordRules {
         : Optional.empty();
   }
 
-  /// Health is not enough: a member that an old copy still lists may lead a newer store.
+  /// Whether the member has the same leader as a quorum. A healthy one may lead a newer store.
   private static boolean followsQuorum(Situation s, ListedMember listed) {
     return listed.healthy()
         && listed.health() instanceof MemberHealth.Up own
@@ -297,20 +297,15 @@ public final class RecordRules {
     return s.listKnown() ? Stream.concat(members, strays(s)) : members;
   }
 
-  /// Without the mark, nothing would later tell a retained volume from one of another store.
+  /// Marks a removed member's volume as retained, to tell it from one of another store later.
   private static Stream<Step> retain(Situation s, ObservedMember member) {
-    return Stream.ofNullable(volumeUid(member))
-        .filter(_ ->
-            member.record().phase() == MemberPhase.REMOVED
-                && keepsVolume(s, member)
-                && !(member.health() instanceof MemberHealth.WrongCluster)
-                && !DataSafety.mayHoldOtherWrites(s, member)
-                && !s.observed().leftovers().redundant().contains(member.name()))
-        .map(uid ->
-            new Step.RetainVolume(member.name(), uid, "spec.storage.retention keeps its volume"));
+    String uid = volumeUid(member);
+if (uid == null || member.record().phase() != MemberPhase.REMOVED || !keepsVolume(s, member) || member.health() instanceof MemberHealth.WrongCluster || DataSafety.mayHoldOtherWrites(s, member) || s.observed().leftovers().redundant().contains(member.name())) { return Stream.empty(); }
+return Stream.of(new Step.RetainVolume(member.name(), uid, "spec.storage.retention keeps its volume"));
   }
 
-  /// The volume goes before the member's operation ends, which is the evidence for its removal.
+  /// The steps that clean up one member. Its volume goes before its operation ends, because the
+  /// operation is the evidence that the operator removed it.
   private static Stream<Step> cleanUp(Situation s, ObservedMember member) {
     boolean left = member.record().phase() == MemberPhase.REMOVED;
     if (!left && !cannotJoin(member) && !abandoned(s, member)) {
@@ -342,13 +337,13 @@ public final class RecordRules {
     return DataSafety.isForeign(member) && member.record().memberId() == null;
   }
 
-  /// A member's operation must end before the member is deleted. Otherwise its name could be
-  /// reused.
+  /// Whether the running operation is the member's. It must end first, or the name could be reused.
   private static boolean endsOperation(Situation s, ObservedMember member) {
     return s.operation().filter(o -> o.target().equals(member.name())).isPresent();
   }
 
-  /// The successor in a move that was given up leaves no volume, or each attempt would.
+  /// Whether the retention policy keeps a removed member's volume. It never keeps that of the
+  /// successor in a move that was given up, or each attempt would leave one.
   private static boolean keepsVolume(Situation s, ObservedMember member) {
     // Only a voter has its node recorded.
     if (Move.nextAttempt(s).isPresent()
@@ -371,7 +366,8 @@ public final class RecordRules {
         && s.operation().filter(o -> o.target().equals(member.name())).isEmpty();
   }
 
-  /// Deletes the volume first, so that nothing can reuse it once the Pod is gone.
+  /// The next deletion of a member: its volume, so that nothing reuses it, its Pod, its
+  /// StoreMember.
   public static Step cleanUp(ObservedMember member, boolean keepVolume, String reason) {
     if (!keepVolume
         && member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume)

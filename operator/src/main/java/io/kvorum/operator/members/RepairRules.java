@@ -47,7 +47,7 @@ public final class RepairRules {
     return Stream.concat(pods, Stream.of(last));
   }
 
-  /// A Pod on a lost node may be terminating for ever, so nothing waits for it.
+  /// Whether the member's Pod is terminating and will end. On a lost node it may never end.
   private static boolean stopsSoon(ObservedMember member) {
     return member.pod() instanceof PodState.Present pod
         && pod.terminating()
@@ -79,8 +79,9 @@ public final class RepairRules {
     return announced && member.record().phase() != MemberPhase.REMOVED;
   }
 
-  /// Expands a volume regardless of health, because a full volume may be the cause. A voter never
-  /// gets a new volume, because it would forget its votes. Nor does a member with no store to join.
+  /// Creates or expands the member's volume. Health does not matter: a full volume may be the
+  /// cause. A voter never gets a new volume, because it would forget its votes. Nor does a member
+  /// with no store to join.
   public static Stream<Step> repairVolume(Situation s, ObservedMember member) {
     return switch (member.volume()) {
       case ReadResult.Unknown<VolumeState> _ -> Stream.empty();
@@ -154,7 +155,7 @@ public final class RepairRules {
     return Optional.empty();
   }
 
-  /// Renews the Pod of a successor on trial by the rules for a member that is down.
+  /// Replaces a failed or outdated Pod of a successor that is not in the member list yet.
   static Optional<Step> retryTrial(Situation s, ObservedMember successor, PodState.Present pod) {
     if (pod.terminating()) {
       return Optional.empty();
@@ -165,7 +166,7 @@ public final class RepairRules {
     return s.needsNewPod(successor, pod) ? retry(s, successor, pod, true) : Optional.empty();
   }
 
-  /// The next step towards the spec's settings for a member that does not work with others.
+  /// The next step towards the spec's Pod settings, for a member that fails with older ones.
   private static Optional<Step> retry(
       Situation s, ObservedMember member, PodState.Present pod, boolean down) {
     Canary canary = s.canary();
@@ -229,7 +230,7 @@ public final class RepairRules {
     return Optional.of(DataSafety.withoutPod(member, pod, reason));
   }
 
-  /// Builds `--initial-cluster` for each new Pod, because an old list may name removed members.
+  /// The step that creates a member's Pod, with an `--initial-cluster` of the current members.
   public static Step createPod(
       Situation s, ObservedMember member, Step.StartsAs startsAs, String reason) {
     ListedMember listed = s.listingOf(member);
@@ -238,9 +239,9 @@ public final class RepairRules {
             ? member.seed() || member.record().phase().votes()
             : !listed.entry().learner();
     // An adopted volume may hold another store, so it gets no clients until it is listed.
-    boolean isUnproven =
+    boolean isUnconfirmed =
         listed == null && s.clusterRecord().bootstrapped() && !member.record().phase().votes();
-    PodState.Role role = votes && !isUnproven ? PodState.Role.VOTER : PodState.Role.LEARNER;
+    PodState.Role role = votes && !isUnconfirmed ? PodState.Role.VOTER : PodState.Role.LEARNER;
     return new Step.CreatePod(
         member.name(),
         startsAs,

@@ -91,7 +91,7 @@ public final class RolloutRules {
         .toList();
   }
 
-  /// The member that is being restarted must be healthy again before the next restart begins.
+  /// Whether a restarted member is not healthy yet. The next restart waits for it.
   private static boolean waitsForOther(Situation s, boolean restartsOne) {
     return restartsOne
         && s.voters().stream().anyMatch(listed -> !listed.healthy() && !outdated(s, listed));
@@ -110,15 +110,15 @@ public final class RolloutRules {
         && s.needsNewPod(listed.member(), pod);
   }
 
-  /// A peer URL never changes back from https, because a member without certificates could not
-  /// connect to the others.
+  /// Whether the peer URL must change to https. It never changes back, because a member without
+  /// certificates could not connect to the others.
   private static boolean otherScheme(Situation s, ListedMember listed) {
     return Scheme.of(listed.entry().peerUrl()) == Scheme.HTTP
         && s.desired().peerScheme() == Scheme.HTTPS;
   }
 
-  /// A restart in progress is completed first, and the leader is restarted last. Only a degraded
-  /// voter comes after it, because it could not show that the new settings work.
+  /// Chooses the member to restart. Unhealthy ones come first, then a restart in progress, and the
+  /// leader last. Only a degraded voter follows it, as it could not prove the new settings.
   private static ListedMember chosen(Situation s, List<ListedMember> behind) {
     return behind.stream()
         .min(
@@ -152,7 +152,7 @@ public final class RolloutRules {
     return s.within(ChangeType.UPDATE_MEMBER, listed.name(), reason, step);
   }
 
-  /// A degraded member that still votes turns ready as soon as the quorum needs it.
+  /// Whether the member can serve clients. A degraded voter can: it turns ready when it is needed.
   private static boolean canServe(Situation s, ListedMember listed) {
     ObservedMember member = listed.member();
     return (member != null && member.isDegraded())

@@ -30,7 +30,7 @@ public final class SpaceRules {
 
   private SpaceRules() {}
 
-  /// A step that has just failed is skipped, so that it cannot hold up a new quota or a repair.
+  /// The next step that frees space. One that has just failed is skipped, so it holds up no repair.
   public static Optional<Step> next(Situation s) {
     Stream<Step> freeing =
         s.desired().runsEtcd()
@@ -41,7 +41,7 @@ public final class SpaceRules {
         .findFirst();
   }
 
-  /// An alarm outlasts the membership of the member that raised it, which then cannot end it.
+  /// Ends NOSPACE alarms: etcd's once there is room, and Kvorum's if their member has left.
   private static Stream<Step> disarm(Situation s) {
     boolean hasRoom = usages(s).allMatch(usage -> fits(usage.databaseBytes(), usage.quotaBytes()));
     return noSpace(s)
@@ -67,7 +67,7 @@ public final class SpaceRules {
         .map(usage -> new Step.Compact(usage.oldRevision(), "the store is nearing its quota"));
   }
 
-  /// One voter at a time, the leader last, and only while all are healthy.
+  /// Defragments one voter at a time, the leader last, and only while all are healthy.
   private static Optional<Step> defragment(Situation s) {
     if (s.healthyVoters() < s.voters().size()) {
       return Optional.empty();
@@ -80,8 +80,8 @@ public final class SpaceRules {
                 listed.name(), listed.entry().id(), "its database file is nearing the quota"));
   }
 
-  /// etcd counts the pages that a compaction has freed only at its next write. Under NOSPACE there
-  /// may be none, so only a defragmentation shows what is free.
+  /// Whether a defragmentation is worthwhile. Under NOSPACE it is tried once anyway, because etcd
+  /// counts the pages that a compaction has freed only at its next write.
   private static boolean isFragmented(Situation s, SpaceUsage usage) {
     long file = usage.databaseBytes();
     long quota = quota(s, usage);
@@ -93,7 +93,7 @@ public final class SpaceRules {
     return quota > 0 && file >= DEFRAGMENT_FROM * quota && (gains || mayGain);
   }
 
-  /// Room for a lower quota is made before the member restarts with it.
+  /// The lower of the current and the desired quota, so that room is made before a restart.
   private static long quota(Situation s, SpaceUsage usage) {
     return Math.min(usage.quotaBytes(), s.desired().quota().bytes());
   }

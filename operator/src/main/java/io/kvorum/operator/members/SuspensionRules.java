@@ -63,8 +63,8 @@ public final class SuspensionRules {
     return member.isSuspended() ? Optional.empty() : obstacle(s, member);
   }
 
-  /// The other members that are to be suspended do not count, because they may still respond while
-  /// their Pods end. The same goes for a member that an operation restarts or removes.
+  /// Why the member cannot be suspended now. For the quorum, voters that are being suspended,
+  /// restarted or removed do not count: they may still respond while their Pods end.
   private static Optional<String> obstacle(Situation s, ObservedMember member) {
     if (DataSafety.losesVolumeWithPod(member)) {
       return Optional.of("its volume would be deleted with its Pod");

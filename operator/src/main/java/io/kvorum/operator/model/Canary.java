@@ -26,7 +26,7 @@ public record Canary(Situation s) {
   /// How long a member may fail with some settings before they get the blame.
   private static final Duration FAILURE_LIMIT = Duration.ofMinutes(2);
 
-  /// Rule 1.
+  /// Whether a member works with the new settings, and Kubernetes accepts them (rule 1).
   public boolean provesNewSettings() {
     return s.observed().rejected().acceptsPod()
         && members().stream().anyMatch(this::worksWithNewSettings);
@@ -59,7 +59,7 @@ public record Canary(Situation s) {
     return getsOldSettings(name) && s.desired().isStricterThan(own) ? own : s.desired().clientTls();
   }
 
-  /// Rule 2.
+  /// Whether the member keeps the old settings until a canary has proven the new ones (rule 2).
   public boolean isAwaitedBy(String name) {
     return isUnproven() && s.member(name) != null && !includes(name);
   }
@@ -101,8 +101,8 @@ public record Canary(Situation s) {
         member.name() + " is a canary: " + reason);
   }
 
-  /// One voter can be spared while the others are a quorum. A new member can be spared unless it
-  /// takes the place of a voter that has left.
+  /// Whether the cluster can spare the member as a canary. It can spare one voter while the others
+  /// are a quorum, and a new member unless that takes the place of a voter that has left.
   private boolean canSpare(ObservedMember member) {
     List<ObservedMember> voters = s.spread().voters();
     if (!member.record().phase().votes()) {
@@ -120,12 +120,13 @@ public record Canary(Situation s) {
             .noneMatch(each -> each.answers() || isUnreachable(each) || failsWithNewSettings(each));
   }
 
-  /// Only a cluster with a quorum records this.
+  /// Whether the member is recorded as unreachable. Only a cluster with a quorum records that.
   private static boolean isUnreachable(ObservedMember member) {
     return member.record().phase() == MemberPhase.UNREACHABLE;
   }
 
-  /// Rule 3, for a Pod that may be deleted. No outage is timed without a quorum.
+  /// Whether the member fails with the old settings, and its Pod may be deleted (rule 3). Without a
+  /// quorum no outage is timed, so it counts at once.
   public boolean failsWithOldSettings(ObservedMember member, PodState.Present pod) {
     if (includes(member.name())
         || !s.needsNewPod(member, pod)
@@ -197,13 +198,14 @@ public record Canary(Situation s) {
                     !other.answers() && !isNodeDown(other) && failsWithNewSettings(other)));
   }
 
-  /// No node is recorded without a quorum.
+  /// Whether the voter responds from another node than the recorded one, which only a quorum
+  /// updates.
   private static boolean hasMoved(ObservedMember voter) {
     return voter.answers() && !voter.node().equals(voter.record().node());
   }
 
-  /// Rule 3 for a Pod that a policy keeps rejecting. A quota may do so briefly, while it still
-  /// counts the lost Pod.
+  /// Whether the member becomes a canary because a policy keeps rejecting its old Pod (rule 3). A
+  /// quota may do so briefly, while it still counts the lost Pod.
   public boolean givesUpOldSettings(String name, Instant rejectedSince) {
     return isAwaitedBy(name)
         && s.observed().rejected().acceptsPod()

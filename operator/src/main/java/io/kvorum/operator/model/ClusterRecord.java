@@ -87,7 +87,7 @@ public record ClusterRecord(
     }
   }
 
-  /// A revision says nothing about a cluster with another ID.
+  /// The record once the cluster is bootstrapped. With another ID it forgets the highest revision.
   public ClusterRecord formed(@Nullable String id) {
     LastSeen seen =
         Objects.equals(id, clusterId)
@@ -157,7 +157,7 @@ public record ClusterRecord(
         lastSeen);
   }
 
-  /// A healthy member could not be moved, so the next attempt waits.
+  /// The record after a move was given up. The next attempt waits.
   public ClusterRecord moveFailed(Instant now) {
     return new ClusterRecord(
         bootstrapped,

@@ -27,7 +27,7 @@ public final class DataSafety {
                 .formatted(member));
   }
 
-  /// The source is the way back. Its StatefulSet may have been edited since the standby opened.
+  /// Why a redirect would damage the source, whose StatefulSet may have been edited meanwhile.
   private static Optional<String> damageToSource(Situation s, Step.RedirectClients step) {
     return s.standby().cutOvers().stream()
         .flatMap(each ->
@@ -38,7 +38,8 @@ public final class DataSafety {
         .findFirst();
   }
 
-  /// A recovery may discard the copy that it has made itself.
+  /// Whether the step is on the recovery's own member. A recovery may discard the copy that it
+  /// made.
   private static boolean isPartOfRecovery(Situation s, Step step) {
     RecoveryRecord recovery = s.origin().recovery();
     return recovery != null && step.member().equals(recovery.member());
@@ -52,8 +53,8 @@ public final class DataSafety {
     return s.listKnown() && others >= Situation.quorum(s.voters().size());
   }
 
-  /// A cluster that is not bootstrapped has no data. But a first member that has run may have
-  /// bootstrapped it since the last observation.
+  /// Whether the member may have data. Before the bootstrap that is only a first member that has
+  /// run, because it may have bootstrapped the cluster since the last observation.
   private static boolean mayHoldData(Situation s, String member) {
     return s.clusterRecord().bootstrapped()
         || s.wasFormedBefore()
@@ -133,7 +134,7 @@ public final class DataSafety {
         && pinsVolume(member.pod());
   }
 
-  /// Kubernetes keeps a volume that is being deleted while a Pod on a node uses it.
+  /// Whether the Pod is on a node and stays, so that Kubernetes keeps even a deleted volume.
   public static boolean pinsVolume(PodState state) {
     return state instanceof PodState.Present pod
         && !pod.terminating()

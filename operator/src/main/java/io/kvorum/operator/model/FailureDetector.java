@@ -25,8 +25,7 @@ public final class FailureDetector {
   /// A successor that becomes degraded within this time shows that replacing does not help.
   private static final Duration RELAPSE = Duration.ofDays(1);
 
-  /// A healthy member shows these while it fetches a snapshot. Its successor would need the same
-  /// one.
+  /// The symptoms of a healthy member that fetches a snapshot. A successor would need it too.
   private static final Set<Reason> SIGNS_OF_LAG =
       Set.of(Reason.NOT_RESPONDING, Reason.NO_LEADER, Reason.MEMBER_DEGRADED);
 
@@ -68,7 +67,7 @@ public final class FailureDetector {
     };
   }
 
-  /// The IP address of a Pod that is not running may now belong to another Pod.
+  /// Whether the Pod is ready on a ready node. Otherwise another Pod may have its IP address.
   private boolean runs() {
     return member.isReady()
         && member.pod() instanceof PodState.Present pod
@@ -107,8 +106,8 @@ public final class FailureDetector {
             "it catches up by itself");
   }
 
-  /// The operator neither replaces a canary nor undoes the edit, so only its owner can go on. The
-  /// record has this cause from the time when the outage began to count.
+  /// Diagnoses an unready canary. The operator neither replaces it nor undoes the edit, so it needs
+  /// the owner once it has had this symptom for long enough.
   private MemberDiagnosis ofCanary(Reason reason, String symptom, String advice) {
     String why = symptom + " with the new Pod spec";
     return member.has(Problem.UNREADY)
@@ -117,8 +116,8 @@ public final class FailureDetector {
         : waits(reason, why, advice);
   }
 
-  /// A successor gets a healthy member's data, and needs a quarter of its volume for the log and
-  /// the margin. The full member's own size may be out of date.
+  /// Returns the diagnosis if the data would fit a new volume, and otherwise asks the owner. The
+  /// data may take three quarters of it. The full member's own size may be out of date.
   private MemberDiagnosis ifDataFits(MemberDiagnosis ofFullVolume) {
     boolean fits =
         s.observed().members().stream()
@@ -132,8 +131,8 @@ public final class FailureDetector {
             "the data would not fit a new one, so it is not replaced; raise spec.storage.size, or delete keys and compact");
   }
 
-  /// A successor shows whether the settings are the cause. But a voter without a leader is removed
-  /// first, so that test would cost its copy.
+  /// Diagnoses a degraded member. A successor shows whether the settings are the cause. But a voter
+  /// without a leader is removed first, so it is replaced only if its settings work elsewhere.
   private MemberDiagnosis ofDegradation(String why) {
     String advice =
         "check "
@@ -161,8 +160,7 @@ public final class FailureDetector {
         && !s.isOutdated(other.member(), theirs);
   }
 
-  /// This stops the moves of all degraded voters, or two of them would be replaced in turns for
-  /// ever.
+  /// Whether the successor of a degraded voter is degraded too. That stops all such replacements.
   private boolean hasRelapsed(ObservedMember successor) {
     ClusterRecord.Replacement latest = s.latestReplacement();
     StoreMemberRecord.Outage outage = successor.record().outage();
@@ -212,7 +210,7 @@ public final class FailureDetector {
     };
   }
 
-  /// A Pod that fits no node is most likely held by its volume to the node that it last ran on.
+  /// The state of the Pod's node. An unschedulable Pod is most likely bound to its last node.
   private NodeState nodeOf(PodState.Present pod) {
     if (pod.problem() != Problem.UNSCHEDULABLE
         || member.node().isEmpty()
@@ -261,7 +259,7 @@ public final class FailureDetector {
     };
   }
 
-  /// Without permission to read Nodes, a stuck Pod is the only sign of a lost node.
+  /// Diagnoses a stuck Pod. Without permission to read Nodes, it is the only sign of a lost node.
   private MemberDiagnosis ofStuck(PodState.Present pod) {
     Reason reason = pod.terminating() ? Reason.TERMINATING : Reason.CANNOT_START;
     String why = pod.terminating() ? "its Pod is stuck terminating" : "its Pod is stuck starting";
@@ -298,7 +296,7 @@ public final class FailureDetector {
         });
   }
 
-  /// The exit codes of a Kvorum member that name a cause. The others count as crashes.
+  /// Diagnoses a Kvorum member by its exit code; empty if the code names no cause.
   private Optional<MemberDiagnosis> ofExit(PodState.Present pod) {
     return Optional.ofNullable(
         switch (s.desired().runsEtcd() ? 0 : pod.exitCode().orElse(0)) {
@@ -339,7 +337,7 @@ public final class FailureDetector {
         });
   }
 
-  /// A different version may mistake intact data for damaged.
+  /// Diagnoses a member that reports damaged data. Another version may be wrong about that.
   private MemberDiagnosis ofDamage() {
     String why = "its data is damaged";
     String revert = "if spec.version has changed, revert that; otherwise ";
@@ -371,7 +369,7 @@ public final class FailureDetector {
             "no healthy member uses its settings; " + revert + "run " + kubectl("kvorum replace"));
   }
 
-  /// A new member helps only where another one with the same settings works.
+  /// Diagnoses a fault that a restart repeats. A replacement helps only if the settings are proven.
   private MemberDiagnosis repeated(PodState.Present pod, Reason reason, String why, String advice) {
     Remedy alone = pod.restarts() < REPEATED ? Remedy.WAIT : Remedy.OWNER;
     return new MemberDiagnosis(

@@ -19,7 +19,7 @@ public final class MixedStores {
 
   private MixedStores() {}
 
-  /// Says so if an adopted volume may still start a newer store than the first that has answered.
+  /// Why no store is chosen yet: an adopted volume may start a newer one than the first to answer.
   static Optional<String> undecided(Naming naming, ObservedState observed) {
     return awaited(naming, observed)
         .findFirst()
@@ -49,7 +49,7 @@ public final class MixedStores {
                 m -> m.pod() instanceof PodState.Present pod && pod.role() == PodState.Role.VOTER);
   }
 
-  /// Newer members have higher numbers. So have those that a scale-down has left.
+  /// The adopted members that may yet start a newer store: those numbered above all listed ones.
   private static Stream<ObservedMember> awaited(Naming naming, ObservedState observed) {
     if (observed.clusterRecord().clusterId() != null
         || !(observed.membership() instanceof ReadResult.Known<List<MemberListEntry>>(var list))) {
@@ -69,7 +69,7 @@ public final class MixedStores {
         && !exitsAsRemoved(member);
   }
 
-  /// A removed member exits with 0 when it starts. So does any member whose Pod is stopped.
+  /// Whether the member has exited with 0, as a removed one does, without its Pod being stopped.
   private static boolean exitsAsRemoved(ObservedMember member) {
     return member.pod() instanceof PodState.Present pod
         && pod.exitCode().orElse(1) == 0
@@ -80,8 +80,8 @@ public final class MixedStores {
   /// The claims of no member that may hold writes which the store lacks.
   public static List<String> keptVolumes(Situation s) {
     ObservedState.Leftovers leftovers = s.observed().leftovers();
-    return leftovers.volumes().keySet().stream()
-        .filter(_ -> s.listKnown() && s.origin().recovery() == null)
+    if (!s.listKnown() || s.origin().recovery() != null) { return List.of(); }
+return leftovers.volumes().keySet().stream()
         .filter(name -> !leftovers.redundant().contains(name))
         .filter(name ->
             s.listedMembers().stream()

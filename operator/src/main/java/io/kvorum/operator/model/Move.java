@@ -73,8 +73,8 @@ public record Move(ListedMember voter, String why, Spread.Avoided avoided, boole
                 listed, "its volume does not match spec.storage", Spread.Avoided.NOTHING, false));
   }
 
-  /// A move that has begun goes on. Degradation is relative, so it seems to end when the successor
-  /// loads the others, or is as slow.
+  /// The move of a degraded voter. One that has begun continues: degradation is relative, so it
+  /// seems to end when the successor loads the others, or is as slow.
   private static Optional<Move> ofDegraded(Situation s, List<ListedMember> own) {
     return Stream.concat(
             own.stream()
@@ -90,8 +90,8 @@ public record Move(ListedMember voter, String why, Spread.Avoided avoided, boole
     return new Move(listed, why, s.spread().freeNodeFor(member(listed)), true);
   }
 
-  /// It has a leader but serves no client, and does not say why. If several are unready, the cause
-  /// is not their own. Its successor does not count: it is not ready yet when it is promoted.
+  /// The move of the only voter that has a leader but stays unready. If several do, the cause is
+  /// not their own. A successor does not count: it is not ready yet when it is promoted.
   private static Optional<Move> ofUnready(Situation s, List<ListedMember> own) {
     List<ListedMember> unready =
         own.stream()
@@ -109,7 +109,7 @@ public record Move(ListedMember voter, String why, Spread.Avoided avoided, boole
         .map(listed -> new Move(listed, "it does not become ready", Spread.Avoided.NOTHING, true));
   }
 
-  /// Once the successor votes, the surplus voter is taken from the fullest place.
+  /// The move of a voter from the fullest zone or node, if there is a better place.
   private static Optional<Move> ofCrowded(Situation s, List<ListedMember> own) {
     if (own.size() != s.size() || !own.stream().allMatch(ListedMember::ready)) {
       return Optional.empty();

@@ -9,8 +9,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
-/// What becomes of a member that cannot do its work. The planner acts by it and the status tells
-/// it, so the two cannot differ.
+/// Says whether and when a member that cannot do its work is replaced. The planner and the status
+/// both use it, so they cannot differ.
 public record Remediation(Situation s, ObservedMember member, MemberDiagnosis diagnosis) {
   /// The time from which the operator replaces the member; empty if it does not plan to.
   ///
@@ -29,29 +29,18 @@ public record Remediation(Situation s, ObservedMember member, MemberDiagnosis di
       return Optional.empty();
     }
     DesiredState.FailurePolicy policy = s.desired().failurePolicy();
-    Instant due =
-        outage
-            .since()
-            .plus(
-                outage.drained() || diagnosis.remedy() == Remedy.REPLACE_AFTER_DRAIN
-                    ? policy.replaceAfterDrain()
-                    : diagnosis.remedy() == Remedy.REPLACE_DAMAGED
-                        ? Duration.ZERO
-                        : policy.replaceAfter());
+    boolean isDrained = outage.drained() || diagnosis.remedy() == Remedy.REPLACE_AFTER_DRAIN;
+Duration usualDelay = diagnosis.remedy() == Remedy.REPLACE_DAMAGED ? Duration.ZERO : policy.replaceAfter();
+Instant due = outage.since().plus(isDrained ? policy.replaceAfterDrain() : usualDelay);
     // A member that still votes is replaced by a move, which is never urgent.
     boolean moves = member.isDegraded() && member.seesLeader();
     if (moves) {
       due = Collections.max(List.of(due, Move.nextAttempt(s).orElse(due)));
     }
     ClusterRecord.Replacement latest = s.latestReplacement();
-    return Optional.of(
-        latest == null
-                || latest.member().equals(member.name())
-                || s.ownVoters().stream()
-                    .anyMatch(each -> each.healthy() && s.isReplacedAsDegraded(each))
-                || (!moves && outage.since().isBefore(latest.at()))
-            ? due
-            : Collections.max(List.of(due, latest.at().plus(policy.minTimeBetweenReplacements()))));
+    if (latest == null || latest.member().equals(member.name()) || s.ownVoters().stream().anyMatch(each -> each.healthy() && s.isReplacedAsDegraded(each)) || (!moves && outage.since().isBefore(latest.at()))) { return Optional.of(due); }
+Instant earliest = latest.at().plus(policy.minTimeBetweenReplacements());
+return Optional.of(Collections.max(List.of(due, earliest)));
   }
 
   public boolean isDue() {

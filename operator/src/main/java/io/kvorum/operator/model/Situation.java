@@ -97,7 +97,7 @@ public final class Situation {
         .orElse(null);
   }
 
-  /// The member's snapshot, while the member runs and gets on with it. No time limit applies then.
+  /// The progress of the member's snapshot, while it runs and advances. No time limit applies then.
   public Optional<SnapshotProgress> catchUp(ObservedMember member) {
     return Optional.ofNullable(listingOf(member))
         .map(listed -> listed.entry().snapshot())
@@ -134,8 +134,8 @@ public final class Situation {
         && observed.members().stream().noneMatch(DataSafety::losesVolumeWithPod);
   }
 
-  /// The operation may have been deleted. The finalizer and the agents stay until the record shows
-  /// no fence. If volumes are deleted with the cluster, the finalizer is always there.
+  /// Whether a cut-over may be under way. Its operation may be deleted, but the finalizer and the
+  /// agents stay while there is a fence. The finalizer tells nothing if it also guards the volumes.
   private boolean hasTraceOfCutOver() {
     return standby().cutOvers().stream().anyMatch(each -> each.request().runs())
         || (origin().recovery() == null
@@ -175,7 +175,7 @@ public final class Situation {
     return moves.stream().findFirst();
   }
 
-  /// Without a member list, the voters are those of the last one.
+  /// The voters' nodes and zones. Without a member list, it uses the voters of the last one.
   public Spread spread() {
     return new Spread(
         listKnown
@@ -233,7 +233,7 @@ public final class Situation {
         && operationIsYoungerThan(SECOND_LEARNER_LIMIT);
   }
 
-  /// The clock may have been set back.
+  /// Whether an operation runs that began within this time of now. The clock may be set back.
   public boolean operationIsYoungerThan(Duration age) {
     return operation()
         .filter(o -> Duration.between(o.startedAt(), observed.now()).abs().compareTo(age) < 0)
@@ -369,7 +369,7 @@ public final class Situation {
   }
 
   /// Whether a node has been uncordoned since the scheduler last rejected the member's Pod. That
-  /// verdict says nothing about the Pod's settings.
+  /// rejection says nothing about the Pod's settings.
   boolean awaitsScheduler(ObservedMember member) {
     return member.pod() instanceof PodState.Present pod
         && pod.problem() == PodState.Problem.UNSCHEDULABLE
@@ -576,8 +576,8 @@ public final class Situation {
         "a new member needs a volume");
   }
 
-  /// A new volume receives the others' data, so it is as large as they are, unless the spec has
-  /// shrunk and the data fits.
+  /// The size of a new volume: that of the largest one, unless the spec has shrunk and the data
+  /// fits.
   private long newVolumeBytes() {
     boolean shrinks =
         observed.members().stream().anyMatch(ObservedMember::hasOutdatedVolume) && dataFits();
@@ -588,7 +588,7 @@ public final class Situation {
             .reduce(desired.volumeBytes(), Math::max);
   }
 
-  /// A requested size that was not granted does not count.
+  /// The size of the member's volume, as far as it was granted; 0 without a volume.
   private static long grantedBytes(ObservedMember member) {
     return member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present claim)
         ? Math.min(claim.bytes(), claim.capacity())

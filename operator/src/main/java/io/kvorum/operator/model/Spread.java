@@ -35,7 +35,7 @@ public record Spread(List<ObservedMember> voters, Map<String, NodeView> nodes) {
         .thenComparingInt(member -> -Math.max(1, onNode(member.node())));
   }
 
-  /// Whether the others are no quorum without so many voters.
+  /// Whether the loss of this many voters would cost the quorum.
   public boolean isFatal(int lost) {
     return voters.size() - lost < Situation.quorum(voters.size());
   }

@@ -258,11 +258,8 @@ public final class RecoveryRules {
     if (RecoveryRequests.current(s).isEmpty()) {
       return Optional.of(fail(s, recovery, Reason.CANCELLED, "its StoreOperation has ended"));
     }
-    return Optional.of(s)
-        .filter(_ -> !recovery.inPlace())
-        .flatMap(
-            _ -> RecoveryRequests.quorum(s).or(() -> RecoveryRequests.returnedNodes(s, recovery)))
-        .or(() -> RecoveryRequests.endangeredVolume(s))
+    var needless = recovery.inPlace() ? Optional.<Finding>empty() : RecoveryRequests.quorum(s).or(() -> RecoveryRequests.returnedNodes(s, recovery));
+return needless.or(() -> RecoveryRequests.endangeredVolume(s))
         .or(() -> StandbyRules.liftsFence(s, RecoveryRequests.current(s).orElseThrow()))
         .or(() ->
             recovery.stage() == Stage.STARTING || recovery.inPlace()

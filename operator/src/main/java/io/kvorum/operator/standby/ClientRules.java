@@ -27,6 +27,9 @@ public final class ClientRules {
   private static final long DEFAULT_REQUEST_BYTES = 1_572_864;
   private static final long DEFAULT_TXN_OPS = 128;
 
+  /// Matches a value that does not mean true: it begins with neither `t` nor `1`.
+  private static final String NOT_TRUE = "(?i)(?![t1]).*";
+
   /// A limit on requests, by its names in etcd and in `spec.config`, and with the spec's value.
   public record Limit(String flag, String field, long byDefault, long own) {
     public static List<Limit> of(ConfigSpec config) {
@@ -215,7 +218,7 @@ public final class ClientRules {
     if (hasAuthentication
         && settings.asksForCertificates(Plane.CLIENT)
         && endpoints.stream().anyMatch(url -> Scheme.of(url) == Scheme.HTTPS)
-        && hasSetting("ETCD_CLIENT_CERT_AUTH", "(?i)(?![t1]).*")) {
+        && hasSetting("ETCD_CLIENT_CERT_AUTH", NOT_TRUE)) {
       risk(
           "This cluster takes a client certificate's common name as its user, without a password, and the source may not; check who can get such a certificate and set the source's client-cert-auth");
     }

@@ -69,7 +69,5 @@ public record MemberEndpoint(String address, int port, String host, @Nullable Ce
     }
   }
 
-  Scheme scheme() {
-    return tls == null ? Scheme.HTTP : Scheme.HTTPS;
-  }
+  
 }
