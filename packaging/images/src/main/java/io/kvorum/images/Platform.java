@@ -22,7 +22,6 @@ enum Platform {
     this.mavenName = mavenName;
   }
 
-  /// Whether this is the current machine's platform.
   boolean isThisMachine() {
     return javaName.equals(System.getProperty("os.arch"));
   }

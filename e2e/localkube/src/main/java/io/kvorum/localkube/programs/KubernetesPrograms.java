@@ -43,7 +43,6 @@ public record KubernetesPrograms(Path directory) {
     return new KubernetesPrograms(cache.get(List.of(conda, releases), progress));
   }
 
-  /// The program with this name.
   public Path of(String name) {
     return directory.resolve(name);
   }

@@ -71,7 +71,6 @@ public final class Installation {
         .toList();
   }
 
-  /// The Pods of the operator.
   List<ObjectNode> operatorPods() {
     return pods(NAMESPACE).toList();
   }

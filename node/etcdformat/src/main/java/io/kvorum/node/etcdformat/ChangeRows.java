@@ -31,7 +31,6 @@ final class ChangeRows implements BoltRows {
     this.current = current;
   }
 
-  /// The revision of the current row.
   long revision() {
     return isOnLast ? current : last;
   }

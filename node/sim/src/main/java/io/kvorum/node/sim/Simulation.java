@@ -180,7 +180,6 @@ public final class Simulation {
     return faultsEnded ? 2 : plan.faultProfile().maxApplyDelay();
   }
 
-  /// Whether all faults have ended.
   boolean faultsHaveEnded() {
     return faultsEnded;
   }

@@ -179,7 +179,6 @@ final class KeyComparison {
     return high;
   }
 
-  /// Whether the store has compacted this revision.
   static boolean isCompacted(Stores.Keys store, long revision) throws StoreFailure {
     try {
       var _ = store.range(key(ZERO, revision).setCountOnly(true).build());

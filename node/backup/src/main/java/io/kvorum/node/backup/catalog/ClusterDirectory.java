@@ -72,7 +72,6 @@ public record ClusterDirectory(Destination destination, String clusterId, int nu
     return new ClusterDirectory(destination, clusterId, other);
   }
 
-  /// Lists the directory.
   public Catalog list() {
     return new Catalog(this, destination.list(name() + "/"));
   }

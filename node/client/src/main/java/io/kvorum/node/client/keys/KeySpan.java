@@ -19,7 +19,6 @@ public record KeySpan(ByteString start, ByteString end) {
 
   public static final KeySpan EVERYTHING = new KeySpan(ZERO, ZERO);
 
-  /// All keys with a prefix.
   public static KeySpan prefix(ByteString prefix) {
     return prefix.isEmpty() ? EVERYTHING : new KeySpan(prefix, endOfPrefix(prefix));
   }

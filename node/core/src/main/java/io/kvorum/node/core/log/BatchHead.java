@@ -94,7 +94,6 @@ record BatchHead(
         buffer.getLong(at + 64));
   }
 
-  /// The CRC of `length` bytes of a body.
   static int bodyCrc(ByteBuffer buffer, int at, int length) {
     var crc = new CRC32C();
     crc.update(buffer.slice(at, length));

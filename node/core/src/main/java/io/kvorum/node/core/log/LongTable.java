@@ -76,7 +76,6 @@ final class LongTable {
     end = first + ceiling(key);
   }
 
-  /// Drops the rows before the given one.
   void dropBefore(int row) {
     first += Math.max(row, 0);
   }

@@ -83,7 +83,6 @@ final class Recovery {
         tornTail);
   }
 
-  /// The header of the newest segment.
   SegmentHeader newestHeader() {
     return chain.getLast().header;
   }

@@ -34,7 +34,6 @@ public record Entry(long term, long index, EntryType type, byte[] data) {
     return data.length + OVERHEAD_BYTES;
   }
 
-  /// The size of an entry with this data.
   static int sizeOf(byte[] data) {
     return data.length + OVERHEAD_BYTES;
   }

@@ -24,7 +24,6 @@ public enum EntryType {
     return code;
   }
 
-  /// The type with this code.
   public static EntryType ofCode(int code) {
     Invariant.check(code >= 0 && code < BY_CODE.length, "unknown entry type", code);
     return BY_CODE[code];

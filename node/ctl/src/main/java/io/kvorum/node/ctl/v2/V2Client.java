@@ -116,7 +116,6 @@ final class V2Client implements AutoCloseable {
     }
   }
 
-  /// Lists the members.
   List<V2Member> members() throws ClientFailure, ConsoleOutput.Closed {
     HttpResponse<String> response = send(Request.get("/v2/members"), true);
     return JsonTrees.objects(json(response), "members").stream().map(V2Member::of).toList();

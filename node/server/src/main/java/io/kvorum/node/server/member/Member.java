@@ -9,7 +9,6 @@ import java.io.IOException;
 
 /// A running member: log, state, consensus, peers and the services clients call.
 public interface Member {
-  /// Returns the member's local status.
   LocalStatus status();
 
   /// Stops the member and its client ports. A graceful stop first transfers leadership and drains

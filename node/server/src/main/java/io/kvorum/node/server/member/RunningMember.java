@@ -49,7 +49,6 @@ public final class RunningMember implements Member {
   private final LocalComponents local;
   private final PeerComponents peers;
 
-  /// Starts members.
   public static final Member.Start START =
       new Member.Start() {
         @Override

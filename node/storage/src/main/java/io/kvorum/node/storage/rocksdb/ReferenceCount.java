@@ -78,10 +78,6 @@ final class ReferenceCount {
     return true;
   }
 
-  boolean isEnding() {
-    return count.get() >= ENDED;
-  }
-
   long now() {
     return count.get() & (ENDED - 1);
   }

@@ -23,7 +23,6 @@ public interface KeyWalk extends AutoCloseable {
   @Override
   void close();
 
-  /// Counts by walking.
   static long count(Keyspace keys, KeyRange range) {
     long count = 0;
     try (KeyWalk walk = keys.walk(range)) {

@@ -245,7 +245,6 @@ final class PeerStream {
   private final class Attempt extends ClientCall.Listener<Handshake> {
     final ClientCall<MessageBatch, Handshake> call;
 
-    /// Whether the peer has accepted the stream.
     boolean accepted;
 
     Attempt(ClientCall<MessageBatch, Handshake> call) {
