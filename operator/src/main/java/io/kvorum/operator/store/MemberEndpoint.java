@@ -1,7 +1,6 @@
 package io.kvorum.operator.store;
 
 import io.kvorum.node.net.tls.Pem;
-import io.kvorum.operator.model.Scheme;
 import java.security.InvalidKeyException;
 import java.security.PrivateKey;
 import java.security.cert.CertificateException;

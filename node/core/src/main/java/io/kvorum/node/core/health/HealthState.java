@@ -5,7 +5,7 @@ import java.util.Optional;
 /// What a member thinks of its own health.
 ///
 /// @param evidence that of its most severe symptom. Present unless the step is `HEALTHY`
-/// @param needsConfirmation whether the member is cut off, and cannot tell if the others still serve
+/// @param needsConfirmation whether the member is cut off, and cannot tell if the others serve
 /// @param stuck whether it has drained its clients for a minute without applying an entry. Those
 ///   that stay can neither see that they have got a lock nor release it, so it renews no leases
 public record HealthState(Step step, Optional<Evidence> evidence, boolean needsConfirmation, boolean stuck) {

@@ -141,7 +141,7 @@ public final class ClientMemory {
     return connection == null ? own : connection;
   }
 
-  /// The share of the current gRPC call.
+  /// The flow of the current gRPC call.
   public Flow currentFlow() {
     Flow flow = Flow.OF_CALL.get();
     return flow == null ? current().flow() : flow;
