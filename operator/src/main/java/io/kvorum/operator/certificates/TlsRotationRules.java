@@ -51,7 +51,7 @@ public final class TlsRotationRules {
         .findFirst();
   }
 
-  /// Says so if the owner's choice keeps applications with their issuer's current files out.
+  /// The warning while members hold back a new CA's certificate, which locks some applications out.
   public static Optional<String> heldBack(TlsSpec.Client spec, CertificateState state) {
     return spec.newIssuer() == TlsSpec.NewIssuer.HOLD_BACK
             && overlaps(state).anyMatch(CertificateState.Overlap.Running.class::isInstance)

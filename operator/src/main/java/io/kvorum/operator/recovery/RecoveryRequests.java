@@ -165,7 +165,7 @@ public final class RecoveryRequests {
                 .formatted(names(starting), starting.getFirst().name(), s.naming().namespace()));
   }
 
-  /// One restart is normal, because a node that comes back restarts its containers.
+  /// Whether the member may soon respond. One restart is normal after its node has come back.
   private static boolean isStarting(Situation s, ObservedMember member) {
     if (member.answers()
         || member.isReady()
@@ -212,7 +212,7 @@ public final class RecoveryRequests {
                 .formatted(names(alive)));
   }
 
-  /// A member that was created for an existing volume counts as a voter until it has responded.
+  /// The recorded voters. A member for an existing volume counts as one until it has responded.
   private static List<ObservedMember> voters(Situation s) {
     return s.observed().members().stream()
         .filter(m -> m.record().phase().votes() || (m.seed() && m.record().memberId() == null))
@@ -285,8 +285,8 @@ public final class RecoveryRequests {
                     .formatted(member.name())));
   }
 
-  /// Says so if a recovery's new volume exists and its record does not. No guess is safe then: one
-  /// stage deletes the new volume, and another retires the old ones. The survivor's is retired
+  /// The finding if a recovery's new volume exists and its record does not. No guess is safe then:
+  /// one stage deletes the new volume, and another retires the old ones. The survivor's is retired
   /// last, so as long as anything of the old cluster is left, the recovery can be made again.
   public static Optional<Finding> lostRecord(Situation s) {
     boolean oldIsLeft =
@@ -306,7 +306,7 @@ public final class RecoveryRequests {
                             .formatted(name, s.naming().cluster(), s.naming().namespace()))));
   }
 
-  /// Says so if a previous cluster has retired volumes, and left none that succeeds them. A
+  /// The message if a previous cluster has retired volumes, and left none that succeeds them. A
   /// deletion during the switch does that. This cluster would start empty, from a part of the old
   /// volumes, or from a backup that is older than they are.
   public static Optional<String> lostSuccessor(Situation s) {
@@ -334,8 +334,8 @@ public final class RecoveryRequests {
                     last.survivor().isEmpty() ? "NAME" : last.survivor()));
   }
 
-  /// Only a backup of its successor, or of a descendant of that, is known to be newer than a
-  /// retired volume. The Job tells whose backup it has found, before a member starts on it.
+  /// Whether the restored backup may be older than the retired volume. Only a backup of its
+  /// successor, or of a descendant, is known to be newer. No member has started on it yet.
   private static boolean hasRestoredOtherData(Situation s, RetiredVolume retired) {
     return s.observed().members().stream()
             .allMatch(member -> member.pod() instanceof PodState.Absent)

@@ -329,8 +329,8 @@ return needless.or(() -> RecoveryRequests.endangeredVolume(s))
         : new Step.DeletePod(pod.name(), pod.uid(), false, "the Pod belongs to no member");
   }
 
-  /// Nobody confirms the end of a Pod on a lost node, so it is fenced instead. That does not do for
-  /// the survivor, whose volume must be at rest.
+  /// Stops an old member. A Pod that never ends, as on a lost node, is fenced instead. The
+  /// survivor's is waited for, because its volume must be at rest.
   private static Step stop(RecoveryRecord recovery, ObservedMember member, PodState.Present pod) {
     if (!pod.terminating()) {
       return new Step.DeletePod(
@@ -462,7 +462,7 @@ return needless.or(() -> RecoveryRequests.endangeredVolume(s))
     return new Step.Wait(candidate.name() + " is starting with " + what(recovery));
   }
 
-  /// Ends only after the StoreOperation has, because that would otherwise begin again.
+  /// Deletes the new member. It ends after the StoreOperation, which would otherwise begin again.
   private static Step undo(Situation s, ObservedMember candidate) {
     String reason = "the recovery is undone";
     if (s.job() instanceof RestoreJobState.Present) {
@@ -481,7 +481,7 @@ return needless.or(() -> RecoveryRequests.endangeredVolume(s))
             s.clusterRecord().recovering(null).finished(), reason + ", and the old members return");
   }
 
-  /// What Kubernetes will not delete is left behind when a member is needed. It stays fenced.
+  /// Returns `undo`, or skips a rejected deletion if a member is needed. The rest stays fenced.
   private static Step unlessRejected(Situation s, Step undo) {
     return s.objection(undo)
         .filter(_ -> needsMember(s) && RecoveryRequests.current(s).isEmpty())
@@ -519,7 +519,7 @@ return needless.or(() -> RecoveryRequests.endangeredVolume(s))
     return steps;
   }
 
-  /// The StoreMembers go first, because the operator restores the labels of their volumes.
+  /// Retires the old members: StoreMembers first, or the operator would relabel their volumes.
   private static Stream<Step> retirements(Situation s, RecoveryRecord recovery) {
     int first = s.naming().serial(recovery.member()).orElse(0);
     String reason = "it belongs to the old cluster";
@@ -535,7 +535,7 @@ return needless.or(() -> RecoveryRequests.endangeredVolume(s))
     return Stream.concat(records, volumes);
   }
 
-  /// Clients reach the new member only after its volume is on record, like any other.
+  /// Makes the new member an ordinary one. Clients reach it only after its volume is recorded.
   private static Step enlist(Situation s, RecoveryRecord recovery, ObservedMember candidate) {
     String reason = "it is the first member of the new cluster";
     ObservedMember seed = s.member(candidate.name());

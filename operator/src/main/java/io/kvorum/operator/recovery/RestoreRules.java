@@ -157,12 +157,12 @@ public final class RestoreRules {
     };
   }
 
-  /// No dry run shows that a class is out of space. A Job may be repeated, so nothing is lost.
+  /// Deletes a Job whose default claim got no space, so that it starts again with an emptyDir.
   static Step withoutDefaultClaim(Situation s, String member) {
     return s.deleteJob(member, "its Pod has no node; it starts again with an emptyDir");
   }
 
-  /// The failed Job stays until the next attempt, so that its log can be read.
+  /// Records a failed Job, and deletes it only for the next attempt, so that its log can be read.
   private static Step retry(Situation s, RestoreRecord restore, RestoreJobState.Failed job) {
     RestoreRecord.Failure failure = restore.failure();
     if (failure == null || !failure.jobUid().equals(job.uid())) {

@@ -115,7 +115,7 @@ return isDraining ? Optional.empty() : Optional.of("has no source in the spec");
         .toList();
   }
 
-  /// An agent must outlive the growth after a reimport, because it still has changes to copy then.
+  /// Whether the agent has all members' addresses, including those that a reimport will add.
   private static boolean knowsMembers(Situation s, Agent agent) {
     int needed = reimport(s).isPresent() ? Math.max(1, s.desired().replicas()) : members(s).size();
     return agent.members().containsAll(addresses(s).subList(0, needed));
@@ -126,15 +126,15 @@ return isDraining ? Optional.empty() : Optional.of("has no source in the spec");
         && isOlder(s, agent, MIN_LIFETIME);
   }
 
-  /// A reimport leaves out the old members. If they are open, an agent that asks them exits.
+  /// The members that agents connect to. A reimport omits the old ones, which could end an agent.
   private static List<String> members(Situation s) {
     return reimport(s)
         .map(recovery -> List.of(recovery.member()))
         .orElseGet(() -> s.observed().members().stream().map(ObservedMember::name).toList());
   }
 
-  /// Members' names are predictable. With the next ones, an agent outlives the growth of a new
-  /// cluster, and a reimport or a replacement of each member.
+  /// The current members' names and the next ones. With those, an agent outlives the growth of a
+  /// new cluster, and a reimport or a replacement of each member.
   private static List<String> addresses(Situation s) {
     int spare = Math.max(1, 2 * s.desired().replicas() - members(s).size());
     return Stream.concat(
@@ -165,7 +165,7 @@ return isDraining ? Optional.empty() : Optional.of("has no source in the spec");
         .map(agent -> "agent %s does not run: %s".formatted(agent.name(), agent.obstacle()));
   }
 
-  /// The clock may have been set back.
+  /// Whether the agent has been in its state for this long. The clock may have been set back.
   private static boolean isOlder(Situation s, Agent agent, Duration age) {
     return Duration.between(agent.since(), s.observed().now()).abs().compareTo(age) >= 0;
   }

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 
 /// The planner's rules for a standby, and what a standby forbids the other rules.
 public final class StandbyRules {
-  /// Each reimport leaves the old volumes, so only so many are made within [#REIMPORT_TTL].
+  /// The most reimports within [#REIMPORT_TTL]. Each leaves the old volumes behind.
   private static final int MAX_REIMPORTS = 3;
 
   private static final Duration REIMPORT_TTL = Duration.ofHours(6);
@@ -70,7 +70,7 @@ public final class StandbyRules {
                 fenced ? "a cut-over has fenced this cluster" : "the fence is lifted"));
   }
 
-  /// A recovery must know the stage when the store cannot tell it.
+  /// Records the import's stage, because a recovery needs it when the store cannot tell it.
   private static Stream<Step> rememberStage(Situation s) {
     ImportStage stage = s.importStage();
     return s.standby().seen() != null
@@ -86,7 +86,7 @@ public final class StandbyRules {
         : Stream.empty();
   }
 
-  /// After any other problem the standby may be the only good copy, so a person decides.
+  /// Imports again if the source has compacted too much. Other problems are left to a person.
   private static Stream<Step> reimport(Situation s) {
     String id = s.clusterRecord().clusterId();
     List<ObservedStandby.Reimport> all = s.standby().reimports();
@@ -134,7 +134,7 @@ public final class StandbyRules {
         : Optional.empty();
   }
 
-  /// A fence can only be lifted through the standby's log. It follows PREPARING at any moment.
+  /// Whether the source may be fenced, or soon will be. Lifting a fence needs the standby's quorum.
   private static boolean needsQuorum(Situation s) {
     return s.standby()
         .record()
@@ -147,7 +147,7 @@ public final class StandbyRules {
                 && !s.standby().agents().isEmpty());
   }
 
-  /// With an alarm, such a step may be the repair.
+  /// Whether the step moves the leader or stops a healthy member, while no alarm calls for that.
   private static boolean disturbsHealthyMember(Situation s, Step step) {
     boolean stops = step instanceof Step.DeletePod || step instanceof Step.RemoveMember;
     return s.observed().alarms().isEmpty()
@@ -229,8 +229,8 @@ if (!drains || !restoresBackup(s, request)) { return Optional.empty(); }
     return request.type() == OperationType.RESTORE && !s.standby().isReimport(request.uid());
   }
 
-  /// A finalizer blocks a namespace that has lost its operator, so a standby has one only during a
-  /// cut-over. A record that cannot be read changes nothing.
+  /// Whether a standby needs the finalizer: only during a cut-over, because it blocks a namespace
+  /// that has lost its operator. A record that cannot be read changes nothing.
   public static boolean needsFinalizer(Situation s) {
     return s.importStage() == ImportStage.STANDBY
         && ((!s.standby().cutOvers().isEmpty() && s.desired().replicas() > 0)
