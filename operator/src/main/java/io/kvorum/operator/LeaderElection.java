@@ -94,8 +94,11 @@ public final class LeaderElection {
 
   /// The UID of the Lease, which outlives the operator; empty without leader election or a Lease.
   Optional<String> leaseUid() {
-    if (!options.electLeader()) { return Optional.empty(); }
-var leases = client.leases().inNamespace(options.leaseNamespace());
-return Optional.ofNullable(leases.withName(LEASE).get()).map(lease -> lease.getMetadata().getUid());
+    if (!options.electLeader()) {
+      return Optional.empty();
+    }
+    var leases = client.leases().inNamespace(options.leaseNamespace());
+    return Optional.ofNullable(leases.withName(LEASE).get())
+        .map(lease -> lease.getMetadata().getUid());
   }
 }

@@ -67,7 +67,9 @@ final class ConsoleSessions {
   synchronized Optional<Session> find(String id, boolean active) {
     Optional<Session> found =
         Optional.ofNullable(sessions.get(id)).filter(session -> !hasEnded(session));
-    if (active) { found.ifPresent(session -> session.used = clock.instant()); }
+    if (active) {
+      found.ifPresent(session -> session.used = clock.instant());
+    }
     return found;
   }
 

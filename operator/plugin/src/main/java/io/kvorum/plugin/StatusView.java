@@ -227,7 +227,9 @@ public record StatusView(
 
   private static Optional<Finding> ifFalse(
       @Nullable List<Condition> conditions, ConditionType type) {
-    return ConditionList.holds(conditions, type) ? Optional.empty() : ConditionList.finding(conditions, type);
+    return ConditionList.holds(conditions, type)
+        ? Optional.empty()
+        : ConditionList.finding(conditions, type);
   }
 
   /// The first line has the health and the next step.

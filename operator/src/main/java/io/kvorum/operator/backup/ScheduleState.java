@@ -60,6 +60,6 @@ public record ScheduleState(
   /// When the last run that succeeded began; empty if the destination has no backup.
   public Optional<Instant> savedAt() {
     Instant servedAt = lastRun(BackupType.DELTA).servedAt();
-return coverage.newest() == null ? Optional.empty() : Optional.of(servedAt);
+    return coverage.newest() == null ? Optional.empty() : Optional.of(servedAt);
   }
 }

@@ -168,7 +168,9 @@ public final class ScheduleStatusBuilder {
           new Finding(Reason.NO_BACKUP, "no backup of this cluster has been verified yet"));
     } else {
       conditions.add(
-          ConditionType.VERIFIED, true, new Finding(Reason.HASH_MATCH, describeVerification(verification)));
+          ConditionType.VERIFIED,
+          true,
+          new Finding(Reason.HASH_MATCH, describeVerification(verification)));
     }
   }
 

@@ -31,7 +31,9 @@ final class AdoptionRules {
               && (s.desired().existingVolumes() == StorageSpec.ExistingVolumes.ADOPT
                   || earlier.volumes().getFirst().stream()
                       .anyMatch(name -> s.member(name) != null));
-      return areLate ? Optional.of(new Step.AdoptMembers("more volumes of the previous cluster have come")) : Optional.empty();
+      return areLate
+          ? Optional.of(new Step.AdoptMembers("more volumes of the previous cluster have come"))
+          : Optional.empty();
     }
     if (!earlier.ending().isEmpty()) {
       return Optional.of(

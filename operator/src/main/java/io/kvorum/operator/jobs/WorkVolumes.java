@@ -22,8 +22,10 @@ final class WorkVolumes {
 
   /// The claim to ask for; empty if an emptyDir will do.
   static Optional<JobSpec.WorkVolume> claim(ClusterSettings settings) {
-    if (!applies(settings)) { return Optional.empty(); }
-var size = new Quantity(COPIES * Math.ceilDiv(settings.quotaBytes(), GIBIBYTE) + "Gi");
+    if (!applies(settings)) {
+      return Optional.empty();
+    }
+    var size = new Quantity(COPIES * Math.ceilDiv(settings.quotaBytes(), GIBIBYTE) + "Gi");
     return Optional.of(new JobSpec.WorkVolume(size, settings.spec().storage().storageClassName()));
   }
 

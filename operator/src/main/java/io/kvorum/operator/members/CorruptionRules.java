@@ -39,8 +39,7 @@ public final class CorruptionRules {
         .map(listed -> MembershipRules.removeReplaced(s, listed, DIFFERS, DIFFERS));
   }
 
-  /// Whether a CORRUPT alarm casts doubt on all members, learners included. A single voter is never
-  /// compared.
+  /// Whether an alarm casts doubt on all members, even learners. A single voter is never compared.
   static boolean doubtsData(Situation s) {
     return alarms(s).findAny().isPresent() && s.voters().size() > 1;
   }
@@ -117,7 +116,11 @@ public final class CorruptionRules {
   public static Optional<String> progress(Situation s) {
     List<String> hashes = s.voters().stream().map(CorruptionRules::hash).toList();
     int running = Collections.frequency(hashes, MemberHealth.HASHING);
-    return running == 0 ? Optional.empty() : Optional.of("the operator compares the voters: %d of %d are still hashing their data".formatted(running, hashes.size()));
+    return running == 0
+        ? Optional.empty()
+        : Optional.of(
+            "the operator compares the voters: %d of %d are still hashing their data"
+                .formatted(running, hashes.size()));
   }
 
   private static boolean mayRemove(Situation s, ListedMember listed) {
@@ -126,8 +129,10 @@ public final class CorruptionRules {
   }
 
   private static Optional<ListedMember> differing(Situation s) {
-    if (!allAreHashed(s)) { return Optional.empty(); }
-return soundHash(s)
+    if (!allAreHashed(s)) {
+      return Optional.empty();
+    }
+    return soundHash(s)
         .flatMap(
             sound -> s.voters().stream().filter(listed -> !hash(listed).equals(sound)).findFirst());
   }

@@ -276,8 +276,17 @@ public final class MembershipRules {
           ChangeType.REPLACE_MEMBER,
           "replaces " + failed.name() + " because " + why);
     }
-    if (!diagnosis.dataIsLost()) { String name = successor.get(); Optional<Step> preparation = failed.healthy() || holdsCapacity(failed) ? prepare(s, name) : place(s, name); if (preparation.isPresent()) { return preparation.get(); } }
-return s.leads(failed) ? moveLeader(s, failed, why) : new Step.RemoveMember(failed.name(), failed.entry().id(), why);
+    if (!diagnosis.dataIsLost()) {
+      String name = successor.get();
+      Optional<Step> preparation =
+          failed.healthy() || holdsCapacity(failed) ? prepare(s, name) : place(s, name);
+      if (preparation.isPresent()) {
+        return preparation.get();
+      }
+    }
+    return s.leads(failed)
+        ? moveLeader(s, failed, why)
+        : new Step.RemoveMember(failed.name(), failed.entry().id(), why);
   }
 
   /// The voter's replacement, if it begins now.
@@ -580,7 +589,11 @@ return s.leads(failed) ? moveLeader(s, failed, why) : new Step.RemoveMember(fail
 
   private static String reasonToAdd(Situation s) {
     Move move = s.move().orElse(null);
-if (move != null) { return s.ownVoters().size() == s.size() ? "replaces %s because %s".formatted(move.voter().name(), move.why()) : count(s); }
+    if (move != null) {
+      return s.ownVoters().size() == s.size()
+          ? "replaces %s because %s".formatted(move.voter().name(), move.why())
+          : count(s);
+    }
     return s.leaving()
         .map(listed ->
             s.isToBeReplaced(listed)

@@ -300,8 +300,16 @@ public final class RecordRules {
   /// Marks a removed member's volume as retained, to tell it from one of another store later.
   private static Stream<Step> retain(Situation s, ObservedMember member) {
     String uid = volumeUid(member);
-if (uid == null || member.record().phase() != MemberPhase.REMOVED || !keepsVolume(s, member) || member.health() instanceof MemberHealth.WrongCluster || DataSafety.mayHoldOtherWrites(s, member) || s.observed().leftovers().redundant().contains(member.name())) { return Stream.empty(); }
-return Stream.of(new Step.RetainVolume(member.name(), uid, "spec.storage.retention keeps its volume"));
+    if (uid == null
+        || member.record().phase() != MemberPhase.REMOVED
+        || !keepsVolume(s, member)
+        || member.health() instanceof MemberHealth.WrongCluster
+        || DataSafety.mayHoldOtherWrites(s, member)
+        || s.observed().leftovers().redundant().contains(member.name())) {
+      return Stream.empty();
+    }
+    return Stream.of(
+        new Step.RetainVolume(member.name(), uid, "spec.storage.retention keeps its volume"));
   }
 
   /// The steps that clean up one member. Its volume goes before its operation ends, because the

@@ -198,8 +198,7 @@ public record Canary(Situation s) {
                     !other.answers() && !isNodeDown(other) && failsWithNewSettings(other)));
   }
 
-  /// Whether the voter responds from another node than the recorded one, which only a quorum
-  /// updates.
+  /// Whether the voter responds from another node than the one recorded with the last quorum.
   private static boolean hasMoved(ObservedMember voter) {
     return voter.answers() && !voter.node().equals(voter.record().node());
   }

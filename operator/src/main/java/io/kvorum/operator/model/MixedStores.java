@@ -80,8 +80,10 @@ public final class MixedStores {
   /// The claims of no member that may hold writes which the store lacks.
   public static List<String> keptVolumes(Situation s) {
     ObservedState.Leftovers leftovers = s.observed().leftovers();
-    if (!s.listKnown() || s.origin().recovery() != null) { return List.of(); }
-return leftovers.volumes().keySet().stream()
+    if (!s.listKnown() || s.origin().recovery() != null) {
+      return List.of();
+    }
+    return leftovers.volumes().keySet().stream()
         .filter(name -> !leftovers.redundant().contains(name))
         .filter(name ->
             s.listedMembers().stream()

@@ -30,17 +30,23 @@ public record Remediation(Situation s, ObservedMember member, MemberDiagnosis di
     }
     DesiredState.FailurePolicy policy = s.desired().failurePolicy();
     boolean isDrained = outage.drained() || diagnosis.remedy() == Remedy.REPLACE_AFTER_DRAIN;
-Duration usualDelay = diagnosis.remedy() == Remedy.REPLACE_DAMAGED ? Duration.ZERO : policy.replaceAfter();
-Instant due = outage.since().plus(isDrained ? policy.replaceAfterDrain() : usualDelay);
+    Duration usualDelay =
+        diagnosis.remedy() == Remedy.REPLACE_DAMAGED ? Duration.ZERO : policy.replaceAfter();
+    Instant due = outage.since().plus(isDrained ? policy.replaceAfterDrain() : usualDelay);
     // A member that still votes is replaced by a move, which is never urgent.
     boolean moves = member.isDegraded() && member.seesLeader();
     if (moves) {
       due = Collections.max(List.of(due, Move.nextAttempt(s).orElse(due)));
     }
     ClusterRecord.Replacement latest = s.latestReplacement();
-    if (latest == null || latest.member().equals(member.name()) || s.ownVoters().stream().anyMatch(each -> each.healthy() && s.isReplacedAsDegraded(each)) || (!moves && outage.since().isBefore(latest.at()))) { return Optional.of(due); }
-Instant earliest = latest.at().plus(policy.minTimeBetweenReplacements());
-return Optional.of(Collections.max(List.of(due, earliest)));
+    if (latest == null
+        || latest.member().equals(member.name())
+        || s.ownVoters().stream().anyMatch(each -> each.healthy() && s.isReplacedAsDegraded(each))
+        || (!moves && outage.since().isBefore(latest.at()))) {
+      return Optional.of(due);
+    }
+    Instant earliest = latest.at().plus(policy.minTimeBetweenReplacements());
+    return Optional.of(Collections.max(List.of(due, earliest)));
   }
 
   public boolean isDue() {

@@ -28,9 +28,11 @@ public record StoreMemberRecord(
   /// The member's entry in the last member list that was read; empty if it had none.
   public Optional<MemberListEntry> entry(String name) {
     boolean learner = phase == MemberPhase.LEARNER;
-    if (memberId == null || !(learner || phase.votes())) { return Optional.empty(); }
-var health = new MemberHealth.Silent("it was not asked");
-return Optional.of(new MemberListEntry(memberId, name, peerUrl, learner, health));
+    if (memberId == null || !(learner || phase.votes())) {
+      return Optional.empty();
+    }
+    var health = new MemberHealth.Silent("it was not asked");
+    return Optional.of(new MemberListEntry(memberId, name, peerUrl, learner, health));
   }
 
   /// A period in which every observation found the member down. It restarts after a gap between

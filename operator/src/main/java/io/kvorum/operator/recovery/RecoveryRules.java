@@ -258,8 +258,12 @@ public final class RecoveryRules {
     if (RecoveryRequests.current(s).isEmpty()) {
       return Optional.of(fail(s, recovery, Reason.CANCELLED, "its StoreOperation has ended"));
     }
-    var needless = recovery.inPlace() ? Optional.<Finding>empty() : RecoveryRequests.quorum(s).or(() -> RecoveryRequests.returnedNodes(s, recovery));
-return needless.or(() -> RecoveryRequests.endangeredVolume(s))
+    var needless =
+        recovery.inPlace()
+            ? Optional.<Finding>empty()
+            : RecoveryRequests.quorum(s).or(() -> RecoveryRequests.returnedNodes(s, recovery));
+    return needless
+        .or(() -> RecoveryRequests.endangeredVolume(s))
         .or(() -> StandbyRules.liftsFence(s, RecoveryRequests.current(s).orElseThrow()))
         .or(() ->
             recovery.stage() == Stage.STARTING || recovery.inPlace()

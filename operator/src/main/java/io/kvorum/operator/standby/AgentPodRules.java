@@ -77,7 +77,7 @@ final class AgentPodRules {
     if (!s.standby().imports()) {
       // Nothing could replace it, and it still releases leases.
       boolean isDraining = s.importStage() == ImportStage.DRAINING;
-return isDraining ? Optional.empty() : Optional.of("has no source in the spec");
+      return isDraining ? Optional.empty() : Optional.of("has no source in the spec");
     }
     if (hasFailed(s, agent)) {
       return Optional.of("has ended or lost its node");

@@ -165,9 +165,11 @@ final class CutOverRules {
     if (s.desired().replicas() == 0) {
       return Optional.of(new Finding(Reason.HIBERNATED, "spec.replicas is 0"));
     }
-    if (s.importStage() == ImportStage.STANDBY && !s.standby().imports() && !needsNoAgent()) { String why = "the cluster has no spec.bootstrap.importFrom, so no agent can reach the source";
-return Optional.of(new Finding(Reason.SOURCE_UNAVAILABLE, why)); }
-return Optional.empty();
+    if (s.importStage() == ImportStage.STANDBY && !s.standby().imports() && !needsNoAgent()) {
+      String why = "the cluster has no spec.bootstrap.importFrom, so no agent can reach the source";
+      return Optional.of(new Finding(Reason.SOURCE_UNAVAILABLE, why));
+    }
+    return Optional.empty();
   }
 
   private Outcome admit(StandbyState state, Next next) {

@@ -98,12 +98,14 @@ public final class StandbyHealthRules {
         .map(StandbyHealthRules::finding);
   }
 
-  public static Optional<Finding> draining(Situation s) { if (s.importStage() != ImportStage.DRAINING) { return Optional.empty(); }
+  public static Optional<Finding> draining(Situation s) {
+    if (s.importStage() != ImportStage.DRAINING) {
+      return Optional.empty();
+    }
     return Optional.of(
-            new Finding(
-                Reason.DRAINING,
-                "copied leases do not expire while the source can renew them; shut the source down, then create a CutOver with fence None; if no agent can ask the source, add SplitBrain to its cutOver.accept"))
-        ;
+        new Finding(
+            Reason.DRAINING,
+            "copied leases do not expire while the source can renew them; shut the source down, then create a CutOver with fence None; if no agent can ask the source, add SplitBrain to its cutOver.accept"));
   }
 
   /// Whether a standby rejects readers, because it has no users that they could log in as.

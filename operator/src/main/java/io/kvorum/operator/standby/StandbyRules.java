@@ -206,23 +206,27 @@ public final class StandbyRules {
   }
 
   /// Rejects a restore that would lift a cut-over's fence, which no backup has.
-  public static Optional<Finding> liftsFence(Situation s, OperationRequest request) { if (!restoresBackup(s, request) || !isFenced(s)) { return Optional.empty(); }
+  public static Optional<Finding> liftsFence(Situation s, OperationRequest request) {
+    if (!restoresBackup(s, request) || !isFenced(s)) {
+      return Optional.empty();
+    }
     return Optional.of(
-            new Finding(
-                Reason.REQUEST_REJECTED,
-                "a cut-over has fenced this cluster, and a restore would lift the fence; shut its successor down, then run etcdctl alarm disarm, or restore into a new StoreCluster"))
-        ;
+        new Finding(
+            Reason.REQUEST_REJECTED,
+            "a cut-over has fenced this cluster, and a restore would lift the fence; shut its successor down, then run etcdctl alarm disarm, or restore into a new StoreCluster"));
   }
 
   /// Rejects a restore that would release the leases that the source may still renew. Without a
   /// quorum no CutOver can end DRAINING, but an edit can say that the source is gone.
-  private static Optional<Finding> releasesLeases(Situation s, OperationRequest request) { boolean drains = s.importStage() == ImportStage.DRAINING && s.standby().imports();
-if (!drains || !restoresBackup(s, request)) { return Optional.empty(); }
+  private static Optional<Finding> releasesLeases(Situation s, OperationRequest request) {
+    boolean drains = s.importStage() == ImportStage.DRAINING && s.standby().imports();
+    if (!drains || !restoresBackup(s, request)) {
+      return Optional.empty();
+    }
     return Optional.of(
-            new Finding(
-                Reason.REQUEST_REJECTED,
-                "the source may still renew leases, so a restore could give a lock a second holder; shut the source down and remove spec.bootstrap.importFrom"))
-        ;
+        new Finding(
+            Reason.REQUEST_REJECTED,
+            "the source may still renew leases, so a restore could give a lock a second holder; shut the source down and remove spec.bootstrap.importFrom"));
   }
 
   private static boolean restoresBackup(Situation s, OperationRequest request) {

@@ -67,6 +67,4 @@ public record MemberEndpoint(String address, int port, String host, @Nullable Ce
       return KEYS.stream().filter(key -> pem(key).isEmpty()).toList();
     }
   }
-
-  
 }

@@ -83,8 +83,7 @@ public final class AuthRules {
     return takeOver.or(() -> AccountRules.provide(seen.store(), grant, builtIn));
   }
 
-  /// The due calls that only take access away. They spare the built-in users, which the operator
-  /// needs.
+  /// The due calls that only take access away. They spare the users that the operator needs.
   private static List<AccountRules.Change> revocations(ObservedAccounts seen, Users users) {
     StoredAccounts store = seen.store();
     List<AccountRules.Change> changes = confine(seen);

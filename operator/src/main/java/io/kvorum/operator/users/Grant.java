@@ -30,8 +30,7 @@ public record Grant(
     return new Grant(name, CLUSTER, true, List.of(), null);
   }
 
-  /// The name of a tenant's role. It contains the prefix, because a backup has no other place for
-  /// it.
+  /// The name of a tenant's role. It has the prefix, because a backup has no other place for it.
   static String tenantRole(String namespace, TenantLimits tenant) {
     return TENANT_ROLE + namespace + ":" + tenant.getPrefix().toStringUtf8();
   }

@@ -138,8 +138,8 @@ public final class UserRules {
     }
     Evaluation evaluation = evaluate();
     return next(evaluation, credentials, now)
-        .orAtLeast(
-            () -> store.isManaged(name) ? AccountRules.narrow(store, evaluation.grant()) : List.of());
+        .orAtLeast(() ->
+            store.isManaged(name) ? AccountRules.narrow(store, evaluation.grant()) : List.of());
   }
 
   /// The revocations that are due while an obstacle blocks the rest, as when the store is full.
@@ -261,8 +261,7 @@ public final class UserRules {
     return GoDuration.parse(user.getSpec().credentials().overlap());
   }
 
-  /// The step if no new credentials can be issued. The last ones stay, unless a deleted StoreUser
-  /// had them.
+  /// The step without new credentials. The last ones stay, unless a deleted StoreUser had them.
   private AccountStep withoutCredentials(Grant grant, Finding why) {
     List<AccountRules.Change> changes = List.of();
     if (isOwner(user)) {
@@ -358,8 +357,8 @@ public final class UserRules {
     }
     // An adoption would leave the user's clients only the valid permissions.
     Finding fault = evaluation.fault();
-boolean blocks = TOO_MANY.equals(fault) || !store.family(name).isEmpty();
-return blocks && !store.isManaged(name) ? Optional.ofNullable(fault) : Optional.empty();
+    boolean blocks = TOO_MANY.equals(fault) || !store.family(name).isEmpty();
+    return blocks && !store.isManaged(name) ? Optional.ofNullable(fault) : Optional.empty();
   }
 
   private Optional<Finding> awaitCluster() {

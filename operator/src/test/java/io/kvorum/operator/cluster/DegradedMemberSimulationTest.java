@@ -636,7 +636,8 @@ final class DegradedMemberSimulationTest {
                           .filter(pod -> pod.template.equals(own))
                           .count()
                       == 1;
-          Instant limit = world.now.plus(Duration.ofMinutes(world.getsConfirmation && !retries ? 6 : 16));
+          Instant limit =
+              world.now.plus(Duration.ofMinutes(world.getsConfirmation && !retries ? 6 : 16));
           world.afterTick =
               () ->
                   assertThat(world.now.isBefore(limit) || !world.members().contains(victim))

@@ -117,7 +117,8 @@ final class ConformanceIT {
   @ParameterizedTest
   @MethodSource("keptSequences")
   void sequenceThatOnceFailed(Path file) throws IOException {
-    SequenceChecker.Findings findings = check(SequenceStep.parseAll(Files.readString(file)), kvorum);
+    SequenceChecker.Findings findings =
+        check(SequenceStep.parseAll(Files.readString(file)), kvorum);
     assertThat(findings.unexplained()).isEmpty();
     assertThat(findings.unanswered()).as("steps that etcd did not answer").isEmpty();
   }

@@ -158,7 +158,8 @@ class AuthTest {
     var caller = new ClientIdentity.Known(new Identity(user, backend.accounts().revision(), true));
     Context.current()
         .withValue(ClientIdentity.Credentials.KEY, () -> caller)
-        .run(() -> interceptor.interceptCall(null, headers, (_, _) -> new ServerCall.Listener<>() {}));
+        .run(() ->
+            interceptor.interceptCall(null, headers, (_, _) -> new ServerCall.Listener<>() {}));
     return believed.get();
   }
 

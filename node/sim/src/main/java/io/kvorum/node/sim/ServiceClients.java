@@ -49,7 +49,8 @@ final class ServiceClients {
   void tick(Mode mode) {
     ticks++;
     for (SimulatedProcess process : simulation.processes()) {
-      if (!process.healthState().step().isAtLeast(Step.UNREADY) && !process.healthState().needsConfirmation()) {
+      if (!process.healthState().step().isAtLeast(Step.UNREADY)
+          && !process.healthState().needsConfirmation()) {
         lastReady.put(process.machine.id, simulation.schedule.now());
       }
     }

@@ -2,9 +2,9 @@ package io.kvorum.node.sim;
 
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.health.DrainAction;
+import io.kvorum.node.core.health.HealthState;
 import io.kvorum.node.core.health.Readings;
 import io.kvorum.node.core.health.Report;
-import io.kvorum.node.core.health.HealthState;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.codec.CommandCodec;

@@ -193,7 +193,8 @@ final class AgentRules {
       return (s.isFollower() ? next.clearFollower() : next).build();
     }
     boolean follows = s.isFollower() || takesOver(s, now);
-    if ((follows || s.finalProblem != null || s.hasSplitBrain()) && !Phases.isFinal(next.getProblem())) {
+    if ((follows || s.finalProblem != null || s.hasSplitBrain())
+        && !Phases.isFinal(next.getProblem())) {
       Finding finding = finding(s, now);
       next.setProblem(finding.problem()).setMessage(finding.message());
     }

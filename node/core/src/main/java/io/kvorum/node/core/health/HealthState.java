@@ -8,8 +8,10 @@ import java.util.Optional;
 /// @param needsConfirmation whether the member is cut off, and cannot tell if the others serve
 /// @param stuck whether it has drained its clients for a minute without applying an entry. Those
 ///   that stay can neither see that they have got a lock nor release it, so it renews no leases
-public record HealthState(Step step, Optional<Evidence> evidence, boolean needsConfirmation, boolean stuck) {
-  public static final HealthState HEALTHY = new HealthState(Step.HEALTHY, Optional.empty(), false, false);
+public record HealthState(
+    Step step, Optional<Evidence> evidence, boolean needsConfirmation, boolean stuck) {
+  public static final HealthState HEALTHY =
+      new HealthState(Step.HEALTHY, Optional.empty(), false, false);
 
   /// The steps of the escalation. Each includes those before it.
   public enum Step {

@@ -1,9 +1,9 @@
 package io.kvorum.node.core.replica;
 
 import io.kvorum.node.core.health.Health;
+import io.kvorum.node.core.health.HealthState;
 import io.kvorum.node.core.health.Readings;
 import io.kvorum.node.core.health.Report;
-import io.kvorum.node.core.health.HealthState;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Command;
@@ -380,8 +380,8 @@ public final class Replica {
     }
   }
 
-  /// Notes that a probe or the operator has just seen the other members serve with a quorum.
-  /// Repeat it while [HealthState#needsConfirmation].
+  /// Notes that a probe or the operator has just seen the other members serve with a quorum. Repeat
+  /// it while [HealthState#needsConfirmation].
   public void quorumConfirmed() {
     health.quorumConfirmed();
   }

@@ -15,8 +15,8 @@ public interface ReplicaEvents {
   /// it can serve clients.
   void published();
 
-  /// The step, its evidence or the need for a quorum confirmation changed. A member starts
-  /// with [HealthState#HEALTHY]. The replica hands over the leadership itself.
+  /// The step, its evidence or the need for a quorum confirmation changed. A member starts with
+  /// [HealthState#HEALTHY]. The replica hands over the leadership itself.
   default void healthChanged(HealthState healthState) {}
 
   /// This member is failing, and must do this to its clients.

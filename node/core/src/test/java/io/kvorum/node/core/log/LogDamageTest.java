@@ -109,7 +109,8 @@ class LogDamageTest {
           List<Unit> safe =
               units.stream()
                   .filter(unit ->
-                      !new DiskOffset(unit.segment(), unit.offset() + unit.bytes()).isAfter(knownSynced))
+                      !new DiskOffset(unit.segment(), unit.offset() + unit.bytes())
+                          .isAfter(knownSynced))
                   .toList();
           Unit damaged = safe.get(random.nextInt(safe.size()));
           damage(log.disk, damaged, random);

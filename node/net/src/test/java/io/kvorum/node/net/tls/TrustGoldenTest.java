@@ -29,7 +29,8 @@ final class TrustGoldenTest {
         () ->
             command -> {
               String line = command.name() + " " + String.join(" ", command.args());
-              return TIME.matcher(PresentedCertificates.of(line, "").verification()).replaceAll("TIME");
+              return TIME.matcher(PresentedCertificates.of(line, "").verification())
+                  .replaceAll("TIME");
             });
   }
 

@@ -74,7 +74,8 @@ public final class ClientEndpoints {
         Endpoint.parse(service.url()), service.target().priority(), service.target().weight());
   }
 
-  private static List<Preferred> verified(List<Service> services, String domain, String authorities) {
+  private static List<Preferred> verified(
+      List<Service> services, String domain, String authorities) {
     SSLContext context = ClientTls.context(authorities);
     var verified = new ArrayList<Preferred>();
     for (Service service : services) {

@@ -2,8 +2,8 @@ package io.kvorum.node.server.api;
 
 import io.kvorum.node.transport.limits.Amounts;
 import io.kvorum.node.transport.limits.FairQueue;
-import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.limits.Flow;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.port.LoopRounds;
 import java.util.ArrayDeque;
 import java.util.concurrent.LinkedBlockingQueue;

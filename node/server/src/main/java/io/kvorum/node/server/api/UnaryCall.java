@@ -9,8 +9,8 @@ import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.server.pipeline.PendingCall;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.ConnectionMemory;
-import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.limits.Flow;
+import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.rpc.ApiError;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
@@ -44,10 +44,7 @@ public abstract class UnaryCall<T> extends PendingCall {
   }
 
   private UnaryCall(
-      Backend backend,
-      @Nullable StreamObserver<T> client,
-      ConnectionMemory connection,
-      Flow flow) {
+      Backend backend, @Nullable StreamObserver<T> client, ConnectionMemory connection, Flow flow) {
     this.backend = backend;
     this.client = client;
     this.connection = connection;

@@ -100,7 +100,8 @@ final class ApiComponents {
     RaftStatus raft = local.raft;
     var accounting = new ResponseAccounting(backend.memory());
     var gate =
-        new PreconditionInterceptor(raft, peers::leaderForLeases, () -> backend.healthState().stuck());
+        new PreconditionInterceptor(
+            raft, peers::leaderForLeases, () -> backend.healthState().stuck());
     var keys =
         new KvService(
             backend,

@@ -105,7 +105,9 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
 
   /// Only degradation fails a probe at once. Any other problem may be that of all members.
   private Optional<Probe> unreadiness() {
-    return healthState.degradation().map(why -> new Probe.Unhealthy("this member is degraded: " + why));
+    return healthState
+        .degradation()
+        .map(why -> new Probe.Unhealthy("this member is degraded: " + why));
   }
 
   @Override

@@ -384,8 +384,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return inTransit() + (isUploading ? reportedKept : 0);
   }
 
-  /// The bytes that closing this connection would free. Unsent bytes weigh more the longer they
-  /// have waited, because those of a client that reads leave by themselves.
+  /// The bytes that a close would free. Unsent ones weigh more the longer they have waited.
   double weight() {
     return reportedKept + reportedUnsent * (ticks + 0.2) / SLOW_TICKS;
   }

@@ -10,9 +10,9 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /// A queue that shares out bytes or time: equally among owners, and each owner's part equally among
-/// its connections. The items of one [Flow] keep their order. Cheap items of others overtake
-/// costly ones, but not for ever. This is weighted fair queueing (Demers, Keshav and Shenker, 1989)
-/// on two levels. It is not thread-safe.
+/// its connections. The items of one [Flow] keep their order. Cheap items of others overtake costly
+/// ones, but not for ever. This is weighted fair queueing (Demers, Keshav and Shenker, 1989) on two
+/// levels. It is not thread-safe.
 public final class FairQueue<T> {
   private final ToLongFunction<T> cost;
 

@@ -162,7 +162,8 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
 
   private static final ServerStreamTracer UNKNOWN = new ServerStreamTracer() {};
 
-  private void counter(PrometheusRegistry registry, String name, String help, Function<Method, LongAdder> adder) {
+  private void counter(
+      PrometheusRegistry registry, String name, String help, Function<Method, LongAdder> adder) {
     CounterWithCallback.builder()
         .name(name)
         .help(help)
@@ -173,8 +174,6 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
                 .forEach(method -> callback.call(adder.apply(method).doubleValue(), method.labels)))
         .register(registry);
   }
-
-  
 
   private static void total(
       PrometheusRegistry registry, String name, String help, LongAdder adder) {

@@ -142,8 +142,7 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
     awaiting = false;
     if (rounds.isRoundOver()) {
       queued = true;
-      rounds.enqueue(
-          ConnectionMemory.of(ctx.channel()).flow(), () -> runQueuedSlice(ctx, message));
+      rounds.enqueue(ConnectionMemory.of(ctx.channel()).flow(), () -> runQueuedSlice(ctx, message));
     } else {
       rounds.runCharged(() -> dispatch(ctx, message));
     }
@@ -205,8 +204,7 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /// Whether the client wants to keep the connection. For HTTP/1.0 the first `Connection` header
-  /// decides, as in etcd.
+  /// Whether the client asks for keep-alive. For HTTP/1.0 the first header decides, as in etcd.
   private static boolean wantsKeepAlive(HttpRequest request) {
     String first = request.headers().get(HttpHeaderNames.CONNECTION, "");
     return request.protocolVersion().isKeepAliveDefault()

@@ -190,8 +190,6 @@ public final class Ports {
     return memory;
   }
 
-  
-
   /// Asks all clients to finish their calls and leave, and rejects new ones for this long.
   public void drain(long rejectMillis) {
     exchanges.drain();

@@ -249,7 +249,8 @@ public final class WatchHub implements StateObserver {
   /// Opens a stream on the connection of the current call.
   WatchStream open(EventExecutor eventLoop, WatchStream.Client client) {
     Flow flow = settings.memory().currentFlow();
-    WatchGroup group = groups.computeIfAbsent(flow.group(), _ -> new WatchGroup(flow.isAuthenticated()));
+    WatchGroup group =
+        groups.computeIfAbsent(flow.group(), _ -> new WatchGroup(flow.isAuthenticated()));
     var stream = new WatchStream(eventLoop, client, settings.memory().current(), flow, group);
     counters.watchStreams.increment();
     post(() -> watchers.streams.add(stream));

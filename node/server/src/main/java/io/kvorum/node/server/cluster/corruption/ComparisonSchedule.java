@@ -88,33 +88,33 @@ final class ComparisonSchedule {
   }
 
   /// Notes the hashes of a full or partial comparison.
-  void found(HashAgreement agreement, Outcome.Hashed own, long writtenBytes) {
-    if (agreement.isMismatch()) {
+  void found(HashAgreement result, Outcome.Hashed own, long writtenBytes) {
+    if (result.isMismatch()) {
       agreement = null;
-    } else if (agreement instanceof HashAgreement.Agreed) {
+    } else if (result instanceof HashAgreement.Agreed) {
       agreement = new Agreement(own, writtenBytes);
     }
   }
 
   /// @param compactRevision the compact revision before the comparison
-  void ended(long nowNanos, HashAgreement agreement, long compactRevision) {
+  void ended(long nowNanos, HashAgreement result, long compactRevision) {
     fullEndedNanos = nowNanos;
-    rest(nowNanos, agreement, compactRevision);
+    rest(nowNanos, result, compactRevision);
   }
 
   /// After a mismatch, a full comparison is due at once.
-  void partEnded(long nowNanos, HashAgreement agreement, long compactRevision) {
-    rest(nowNanos, agreement, compactRevision);
-    if (agreement.isMismatch()) {
+  void partEnded(long nowNanos, HashAgreement result, long compactRevision) {
+    rest(nowNanos, result, compactRevision);
+    if (result.isMismatch()) {
       comparedAt = NEVER_COMPARED;
       maxDelayNanos = 0;
     }
   }
 
-  private void rest(long nowNanos, HashAgreement agreement, long compactRevision) {
+  private void rest(long nowNanos, HashAgreement result, long compactRevision) {
     endedNanos = nowNanos;
     maxDelayNanos = Long.MAX_VALUE;
-    if (!(agreement instanceof HashAgreement.Unknown)) {
+    if (!(result instanceof HashAgreement.Unknown)) {
       comparedAt = compactRevision;
     }
   }

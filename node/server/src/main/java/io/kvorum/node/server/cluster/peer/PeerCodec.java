@@ -2,8 +2,8 @@ package io.kvorum.node.server.cluster.peer;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.kvorum.node.core.health.Report;
 import io.kvorum.node.core.health.HealthState;
+import io.kvorum.node.core.health.Report;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.raft.Entry;

@@ -241,7 +241,9 @@ final class V2KeysHandler extends BufferedBody {
                   String text =
                       outcome instanceof Outcome.V2Done done ? V2EventJson.event(done.event()) : "";
                   // A directory has its memory already. A single value is never too large.
-                  if (memory.needed() > 0 || memory.isUnused() || memory.tryAcquire(text.length())) {
+                  if (memory.needed() > 0
+                      || memory.isUnused()
+                      || memory.tryAcquire(text.length())) {
                     inTurn(() -> read(get, outcome, text));
                   } else {
                     memory.await(
