@@ -39,7 +39,7 @@ final class FullHeapIT {
     public static void main(String[] arguments) {
       ConnectionMemory connection = ClientMemory.ofHeap().current();
       try (Permit first = connection.permit()) {
-        assertThat(first.maybeTake(WORK_BYTES)).isTrue();
+        assertThat(first.tryAcquire(WORK_BYTES)).isTrue();
         fillAndCollect(80);
         report("80 % live", connection);
         fill(90);
@@ -72,7 +72,7 @@ final class FullHeapIT {
 
     private static void report(String state, ConnectionMemory connection) {
       try (Permit second = connection.permit()) {
-        System.out.println(state + ": " + (second.maybeTake(WORK_BYTES) ? "runs" : "waits"));
+        System.out.println(state + ": " + (second.tryAcquire(WORK_BYTES) ? "runs" : "waits"));
       }
     }
   }
