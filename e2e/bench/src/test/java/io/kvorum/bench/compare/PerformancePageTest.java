@@ -20,7 +20,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
@@ -29,8 +28,6 @@ import org.junit.jupiter.api.Test;
 class PerformancePageTest {
   private static final Path ROOT = ProjectRoot.find();
   private static final Path RESULTS = ROOT.resolve("docs/use/performance");
-  private static final String READS = "(.*range.*), 3 members";
-  private static final String WRITES = "(.*put c.*), 3 members";
   private static final String RESTART = "1,000,000 keys: (restart).*";
 
   @Test
@@ -62,19 +59,6 @@ class PerformancePageTest {
     summary("Memory after loading 10 GB, MB", "large", "large: (load).*", RESIDENT);
   }
 
-  @Test
-  void readme_quotesTheResults() throws IOException {
-    line(
-        "README.md",
-        "Three members serve ",
-        "%s times etcd's reads and %s times its writes.".formatted(span(READS), span(WRITES)));
-    RatioPlot.Row restart = rows("compare", RESTART, SECONDS).getFirst();
-    line(
-        "README.md",
-        "A restart with a million keys takes ",
-        String.format(Locale.ROOT, "%.1f s (etcd: %.1f s).", restart.kvorum(), restart.etcd()));
-  }
-
   private static void plot(String name, String run, String cases, BenchMetric metric) {
     Golden.file(RESULTS.resolve(name + ".svg"), RatioPlot.svg(metric, rows(run, cases, metric)));
   }
@@ -82,19 +66,15 @@ class PerformancePageTest {
   private static void summary(String label, String run, String cases, BenchMetric metric)
       throws IOException {
     RatioPlot.Row row = rows(run, cases, metric).getFirst();
-    String better = row.gain(metric) >= 1 ? "Kvorum" : "etcd";
-    line(
-        "docs/use/performance.md",
-        "| " + label + " |",
-        " %s | %s | %s |"
-            .formatted(metric.format(row.etcd()), metric.format(row.kvorum()), better));
-  }
-
-  /// The lowest and the highest ratio of throughput.
-  private static String span(String cases) {
-    var ratios =
-        rows("cost", cases, RATE).stream().mapToDouble(RatioPlot.Row::ratio).summaryStatistics();
-    return String.format(Locale.ROOT, "%.1f to %.1f", ratios.getMin(), ratios.getMax());
+    String better = row.gain(metric) >= 1 ? "Kvorum" : "**etcd**";
+    String start = "| " + label + " |";
+    String rest =
+        " %s | %s | %s |".formatted(metric.format(row.etcd()), metric.format(row.kvorum()), better);
+    line("docs/use/performance.md", start, rest);
+    // The README repeats some of the rows.
+    if (Files.readString(ROOT.resolve("README.md")).contains(start)) {
+      line("README.md", start, rest);
+    }
   }
 
   /// Compares or rewrites the rest of the line that has `start`.
