@@ -92,14 +92,13 @@ final class YearIT {
   }
 
   private static List<String> schedulableNodes(Kubernetes kubernetes) {
-    return         kubernetes
-            .get("/api/v1/nodes")
-            .path("items")
-            .valueStream()
-            .filter(
-                node -> !node.at("/spec/taints").findValuesAsText("effect").contains("NoSchedule"))
-            .map(node -> node.at("/metadata/name").asText())
-            .toList();
+    return kubernetes
+        .get("/api/v1/nodes")
+        .path("items")
+        .valueStream()
+        .filter(node -> !node.at("/spec/taints").findValuesAsText("effect").contains("NoSchedule"))
+        .map(node -> node.at("/metadata/name").asText())
+        .toList();
   }
 
   /// It takes over the operator that other tests have left.
