@@ -31,7 +31,7 @@ final class GuidesIT {
 
   @Test
   void backups(LocalKubernetes shared) throws IOException {
-    reader(shared).givenCluster().givenBucket("backups").follow("backups.md", "restore.md");
+    reader(shared).givenCluster().givenBucket("backups").follow("backups.md", "restore.md", "restore-cluster.md");
   }
 
   @Test
