@@ -31,7 +31,10 @@ final class GuidesIT {
 
   @Test
   void backups(LocalKubernetes shared) throws IOException {
-    reader(shared).givenCluster().givenBucket("backups").follow("backups.md", "restore.md", "restore-cluster.md");
+    reader(shared)
+        .givenCluster()
+        .givenBucket("backups")
+        .follow("backups.md", "restore.md", "restore-cluster.md");
   }
 
   @Test
