@@ -18,7 +18,11 @@ import java.util.function.Consumer;
 /// Overwrites a ring of keys with rising numbers, and reports each acknowledged write that is lost.
 ///
 /// It reads each key before it overwrites it. So every write is checked one lap later, and the
-/// store does not grow. The values are large, so that logs and caches reach their limits early.
+/// store does not grow.
+///
+/// A large value follows each write, so that the log and the backups reach their full size early.
+/// Nobody reads those: they would fill one member's block cache for an hour, which looks like a
+/// leak.
 final class CheckedWriter implements Closeable {
   private static final int KEYS = 300;
   private static final int RANDOM_BYTES = 24 << 10;
@@ -47,11 +51,12 @@ final class CheckedWriter implements Closeable {
     long last = System.nanoTime();
     while (!thread.isShutdown()) {
       long next = acknowledged.get();
-      if (check(next - KEYS) && client.put(key(next), value(next)).equals("OK")) {
+      if (check(next - KEYS) && client.put(key(next), "#" + next).equals("OK")) {
         acknowledged.incrementAndGet();
         long now = System.nanoTime();
         longestPauseNanos.accumulateAndGet(now - last, Math::max);
         last = now;
+        client.put("/large/" + next % KEYS, largeValue());
       }
       Pacing.pause(BETWEEN_WRITES);
     }
@@ -63,11 +68,10 @@ final class CheckedWriter implements Closeable {
     if (write < 0) {
       return true;
     }
-    String answer = client.get(key(write));
-    if (!answer.isEmpty() && !answer.startsWith("#")) {
+    String found = client.get(key(write));
+    if (!found.isEmpty() && !found.startsWith("#")) {
       return false;
     }
-    String found = answer.split(" ", 2)[0];
     if (!found.equals("#" + write) && !found.equals("#" + (write + KEYS))) {
       losses.accept("write #%d is lost: %s has '%s'".formatted(write, key(write), found));
     }
@@ -78,10 +82,10 @@ final class CheckedWriter implements Closeable {
     return "/checked/" + write % KEYS;
   }
 
-  private String value(long write) {
+  private String largeValue() {
     var bytes = new byte[RANDOM_BYTES];
     random.nextBytes(bytes);
-    return "#" + write + " " + Base64.getEncoder().encodeToString(bytes);
+    return Base64.getEncoder().encodeToString(bytes);
   }
 
   /// Waits for another write, and returns the longest pause between two since the last call.
