@@ -214,7 +214,7 @@ final class SoakCluster implements Closeable {
     return CharMatcher.whitespace().removeFrom(pem);
   }
 
-  /// Edits the Pod template, and waits for the rolling restart.
+  /// Edits the Pod template, and waits for the rolling restart. Each member has the usual bound.
   void restartMembers() {
     List<String> old = podUids();
     long generation = kubernetes.storeCluster(name).at("/metadata/generation").asLong();
@@ -222,6 +222,7 @@ final class SoakCluster implements Closeable {
         name,
         "{\"podTemplate\":{\"metadata\":{\"annotations\":{\"edit\":\"%d\"}}}}"
             .formatted(generation));
+    kubernetes.awaitSettled(name, MEMBERS, SETTLES.multipliedBy(MEMBERS));
     awaitReady();
     assertThat(podUids()).as("the Pods after a rolling restart").doesNotContainAnyElementsOf(old);
   }
