@@ -213,7 +213,7 @@ public final class Main {
     // With HTTP/2, retries stay on the connection to a lost API server until a ping fails. By then
     // the Lease has expired.
     config.setHttp2Disable(true);
-    return KubernetesClients.of(config);
+    return KubernetesClients.forOperator(config);
   }
 
   private static void configure(

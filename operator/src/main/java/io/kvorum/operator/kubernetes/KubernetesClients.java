@@ -27,11 +27,20 @@ public final class KubernetesClients {
   ///
   /// @throws KubernetesClientException if a certificate or the key cannot be read
   public static KubernetesClient of(Config config) {
+    return create(config, new HttpClientFactory());
+  }
+
+  /// As [#of], but a denial by a [StartingApiServer] is a transient error.
+  public static KubernetesClient forOperator(Config config) {
+    return create(config, new HttpClientFactory(new StartingApiServer()));
+  }
+
+  private static KubernetesClient create(Config config, HttpClientFactory http) {
     var builder =
         new KubernetesClientBuilder()
             .withConfig(config)
             .withKubernetesSerialization(serialization())
-            .withHttpClientFactory(new HttpClientFactory());
+            .withHttpClientFactory(http);
     ClientCertificates.move(config, builder);
     return builder.build();
   }

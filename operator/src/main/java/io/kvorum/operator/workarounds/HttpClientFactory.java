@@ -2,8 +2,10 @@ package io.kvorum.operator.workarounds;
 
 import io.fabric8.kubernetes.client.okhttp.OkHttpClientFactory;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import okhttp3.ConnectionPool;
+import okhttp3.Interceptor;
 import okhttp3.MediaType;
 import okhttp3.OkHttpClient;
 import okhttp3.Request;
@@ -22,8 +24,16 @@ public final class HttpClientFactory extends OkHttpClientFactory {
   /// Load balancers drop idle connections after a few minutes, some without notice.
   private static final int IDLE_SECONDS = 50;
 
+  private final List<Interceptor> interceptors;
+
+  /// @param interceptors see each request first
+  public HttpClientFactory(Interceptor... interceptors) {
+    this.interceptors = List.of(interceptors);
+  }
+
   @Override
   protected void additionalConfig(OkHttpClient.Builder builder) {
+    interceptors.forEach(builder::addInterceptor);
     builder.connectionPool(
         new ConnectionPool(MAX_IDLE_CONNECTIONS, IDLE_SECONDS, TimeUnit.SECONDS));
     builder.addInterceptor(chain -> {

@@ -1,0 +1,66 @@
+package io.kvorum.operator.kubernetes;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import com.sun.net.httpserver.HttpServer;
+import io.fabric8.kubernetes.client.Config;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.Optional;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class StartingApiServerTest {
+  private static final String DENIAL =
+      """
+      {"apiVersion": "v1", "kind": "Status", "code": 403, "message": "secrets is forbidden"}
+      """;
+
+  @ParameterizedTest
+  @ValueSource(ints = {403, 500})
+  void denial_ofAServerThatIsNotReady_isTransient(int readyz) throws IOException {
+    assertThat(rejection(readyz)).isEmpty();
+  }
+
+  /// A proxy may not serve `/readyz`.
+  @ParameterizedTest
+  @ValueSource(ints = {200, 404})
+  void otherDenial_isARejection(int readyz) throws IOException {
+    assertThat(rejection(readyz)).contains("secrets is forbidden");
+  }
+
+  /// Reads a Secret from a server that forbids it, and answers `/readyz` with this code.
+  private static Optional<String> rejection(int readyz) throws IOException {
+    var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.createContext(
+        "/",
+        exchange -> {
+          try (exchange) {
+            boolean isProbe =
+                exchange.getRequestURI().toString().equals("/readyz")
+                    && "Bearer token"
+                        .equals(exchange.getRequestHeaders().getFirst("Authorization"));
+            exchange.sendResponseHeaders(isProbe ? readyz : 403, 0);
+            exchange.getResponseBody().write(DENIAL.getBytes(UTF_8));
+          }
+        });
+    server.start();
+    Config config = Config.empty();
+    config.setMasterUrl("http://127.0.0.1:%d/".formatted(server.getAddress().getPort()));
+    config.setOauthToken("token");
+    config.setRequestRetryBackoffLimit(0);
+    try (KubernetesClient client = KubernetesClients.forOperator(config)) {
+      return ApiRejection.messageOf(
+          catchThrowableOfType(
+              KubernetesClientException.class,
+              () -> client.secrets().inNamespace("default").withName("peer").get()));
+    } finally {
+      server.stop(0);
+    }
+  }
+}
