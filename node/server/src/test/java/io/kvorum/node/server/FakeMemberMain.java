@@ -133,7 +133,6 @@ public final class FakeMemberMain {
           Optional.empty(),
           List.of(),
           0,
-          false,
           0,
           1,
           1,

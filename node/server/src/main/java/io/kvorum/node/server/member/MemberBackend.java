@@ -61,7 +61,6 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
 
   private volatile boolean readsAlone;
   private volatile int pending;
-  private volatile boolean draining;
   private volatile HealthState healthState = HealthState.HEALTHY;
   private final Set<CompletableFuture<Probe>> probes = ConcurrentHashMap.newKeySet();
 
@@ -113,10 +112,6 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
   @Override
   public HealthState healthState() {
     return healthState;
-  }
-
-  void drain() {
-    draining = true;
   }
 
   @Override
@@ -223,7 +218,6 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
           Optional.of(raft.cluster().version()).filter(version -> !version.isEmpty()),
           view.alarms().stream().map(MemberBackend::raised).toList(),
           pending,
-          draining,
           view.keys(),
           view.accounts().revision(),
           view.featureLevel(),

@@ -174,7 +174,6 @@ final class MemberComponents {
 
   /// Begins a stop.
   void drain() {
-    local.backend.drain();
     api.space.close();
     api.admission.drain();
   }

@@ -47,7 +47,6 @@ public interface LocalStatus {
       Optional<String> clusterVersion,
       List<AlarmRaised> alarms,
       int pendingProposals,
-      boolean draining,
       long keys,
       long authRevision,
       int featureLevel,

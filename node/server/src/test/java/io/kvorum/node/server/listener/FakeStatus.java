@@ -35,7 +35,6 @@ final class FakeStatus implements LocalStatus {
         clusterVersion,
         alarms,
         0,
-        false,
         5,
         6,
         1,
