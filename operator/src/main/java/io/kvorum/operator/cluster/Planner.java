@@ -181,7 +181,8 @@ public final class Planner {
             .map(step -> obstacle(s, step, objections).<Step>map(Step.Wait::new).orElse(step));
   }
 
-  /// Why the step cannot be taken now. A cut-over's delay ends by itself, so it is no objection.
+  /// Why the step cannot be taken now; empty if it can. The reason is also added to `objections`,
+  /// unless it is a cut-over's delay, which ends by itself.
   private static Optional<String> obstacle(
       Situation s, Step step, Set<Decision.Objection> objections) {
     return StandbyRules.delay(s, step)

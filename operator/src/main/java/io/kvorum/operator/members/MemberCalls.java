@@ -118,7 +118,8 @@ public final class MemberCalls implements MemberStatusSource {
     return new Answers(statuses, endpoints, listed(settings, clusterRecord, list, records));
   }
 
-  /// Only the sender can tell, because a member that joins has not opened its ports yet.
+  /// Records the progress of each snapshot transfer, and forgets those that have ended. It uses the
+  /// senders' replies, because a member that joins has not opened its ports yet.
   private void noteSnapshots(Collection<StatusReply> replies, List<MemberReply> listed) {
     var percents = new TreeMap<String, Integer>();
     replies.forEach(reply ->
@@ -134,8 +135,8 @@ public final class MemberCalls implements MemberStatusSource {
         .forEach(snapshots::remove);
   }
 
-  /// A degraded member counts towards the quorum only if it keeps up with its leader. One whose
-  /// disk hangs, or whose messages are lost, still names a leader.
+  /// Returns the reply, but without its leader if the member is degraded and fails a read. Such a
+  /// member must not count towards the quorum, though it may still name a leader.
   private StatusReply confirmed(StatusReply reply, MemberEndpoint endpoint) {
     try {
       if (!reply.degradation().isEmpty() && !reply.leader().isEmpty()) {
@@ -190,7 +191,8 @@ public final class MemberCalls implements MemberStatusSource {
         () -> startHashes(copies, endpoints));
   }
 
-  /// It waits briefly, so that a small store is compared within one observation.
+  /// Starts to hash each voter at a revision that a majority has reached. It waits briefly, so that
+  /// a small store is compared within one observation.
   private Map<HashComparison.Copy, Future<DataHash>> startHashes(
       Map<HashComparison.Copy, StatusReply> voters, Map<String, MemberEndpoint> endpoints) {
     long revision =
@@ -211,7 +213,7 @@ public final class MemberCalls implements MemberStatusSource {
     return Map.copyOf(calls);
   }
 
-  /// Cancelling the result ends the call.
+  /// Starts to hash one member's data. Cancelling the result ends the call.
   private CompletableFuture<DataHash> startHash(
       MemberEndpoint endpoint, long revision, long bytes) {
     var hash = new CompletableFuture<DataHash>();
@@ -272,7 +274,8 @@ public final class MemberCalls implements MemberStatusSource {
     return endpoints;
   }
 
-  /// Without the peers' certificate, the client port is the better chance.
+  /// The endpoint of the Pod's admin port. It is empty if the Pod has none or the peers'
+  /// certificate cannot be read.
   private static Optional<MemberEndpoint> adminEndpoint(
       ClusterSettings settings, Secrets secrets, Pod pod) {
     try {

@@ -176,8 +176,8 @@ public final class MembershipRules {
         .orElseThrow();
   }
 
-  /// Whether the quorum would depend on a degraded voter without this one, while another has to go
-  /// anyway.
+  /// Whether a scale-down should keep this voter: it is healthy and not degraded, and without it
+  /// too few such voters would remain for a quorum.
   private static boolean isNeededInScaleDown(Situation s, ListedMember voter) {
     List<ListedMember> fit =
         s.voters().stream().filter(each -> each.healthy() && !each.degraded()).toList();

@@ -81,7 +81,8 @@ public final class PodDryRun {
     return Optional.ofNullable(known.rejection());
   }
 
-  /// Tries `newer` first, so that an outage that ends in between is not blamed on `older`.
+  /// Whether Kubernetes accepts the Pod of `newer` and rejects that of `older`. It tries `newer`
+  /// first, so that an outage that ends in between is not blamed on `older`.
   public boolean acceptsOnly(ClusterSettings newer, ClusterSettings older) {
     return ask(newer, newer.desired(), null) == null && ask(older, older.desired(), null) != null;
   }
@@ -141,7 +142,8 @@ public final class PodDryRun {
     return amounts;
   }
 
-  /// The quota may have room to enlarge the first member but not the last.
+  /// Whether `wanted` needs more of any resource than `older`. A quota may then have room to
+  /// enlarge the first member but not the last.
   private static boolean asksForMore(Pod older, Pod wanted) {
     return exceeds(resources(wanted), resources(older));
   }

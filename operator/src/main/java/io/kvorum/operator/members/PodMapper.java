@@ -96,14 +96,15 @@ public final class PodMapper {
     return found.find() ? Integer.parseInt(found.group(1)) : 0;
   }
 
-  /// Differs after each start of the member.
+  /// An identifier of the member's process. It differs after each start.
   static String process(Pod pod) {
     return pod.getMetadata().getUid()
         + "/"
         + container(pod).map(ContainerStatus::getRestartCount).orElse(0);
   }
 
-  /// The kubelet counts all restarts in a Pod's life. They matter only while its runs are short.
+  /// The restarts that count as a crash loop: 0 if the container has run for long, at most 1 if its
+  /// last run was long, and otherwise all in the Pod's life.
   private static int restarts(Pod pod, Instant now) {
     int all = container(pod).map(ContainerStatus::getRestartCount).orElse(0);
     boolean ranLong =
@@ -147,7 +148,8 @@ public final class PodMapper {
     return now.isAfter(Instant.parse(time).plus(STABLE));
   }
 
-  /// A suspended Pod is known by what it runs, because its label may have been edited.
+  /// The Pod's role, from its label. A suspended Pod is known by what it runs instead, because the
+  /// label may have been edited.
   private static Role role(Pod pod) {
     if (pod.getSpec() != null
         && pod.getSpec().getContainers().stream().anyMatch(PodTemplate::isSuspended)) {
@@ -255,13 +257,14 @@ public final class PodMapper {
         : Problem.NONE;
   }
 
-  /// The kernel has killed it, or its heap was full. A replacement would fare no better.
+  /// Whether the container ran out of memory: the kernel killed it, or its heap was full.
   private static boolean isOutOfMemory(ContainerStateTerminated end) {
     return "OOMKilled".equals(end.getReason())
         || Objects.equals(end.getExitCode(), EXIT_OUT_OF_MEMORY);
   }
 
-  /// The scheduler reports every new Pod as unschedulable until its volume is provisioned.
+  /// Whether a new Pod is unschedulable because its volume is not provisioned yet. The scheduler
+  /// reports that for every new Pod, so it is normal until [#SLOW_TO_START].
   public static boolean awaitsVolume(Pod pod, Instant now) {
     return messageOf(pod)
             .filter(message -> message.contains("unbound immediate PersistentVolumeClaims"))

@@ -117,8 +117,9 @@ public final class RolloutRules {
         && s.desired().peerScheme() == Scheme.HTTPS;
   }
 
-  /// Chooses the member to restart. Unhealthy ones come first, then a restart in progress, and the
-  /// leader last. Only a degraded voter follows it, as it could not prove the new settings.
+  /// Chooses the member to restart. In order of priority: an unhealthy one, one that cannot serve,
+  /// one whose restart has begun, a follower, the leader. A degraded voter that serves comes last,
+  /// because it could not prove the new settings.
   private static ListedMember chosen(Situation s, List<ListedMember> behind) {
     return behind.stream()
         .min(

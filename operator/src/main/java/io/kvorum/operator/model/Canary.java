@@ -146,9 +146,9 @@ public record Canary(Situation s) {
         && (!s.hasQuorum() || isOverdue(member));
   }
 
-  /// Whether a voter has started as the first with the new settings, and only one of the operator
-  /// and the kubelet finds it well. The settings get the blame if others serve, or if they have
-  /// never worked. Its outage counts from then on.
+  /// Whether a voter looks half broken by the new settings, which work on no member yet: it
+  /// responds but its Pod is not ready, or the reverse. That counts only if another member works,
+  /// or the settings are unproven.
   public boolean isUnready(ObservedMember member) {
     return member.record().phase().votes()
         && (member.answers() ? !member.isReady() : member.isReady() && !isNodeDown(member))
@@ -181,9 +181,9 @@ public record Canary(Situation s) {
                             && (hasNewSettings(voter) || voter.has(PodState.Problem.UNREADY)))));
   }
 
-  /// Whether the member's node explains why it is down. But the edit may lead to other nodes, so
-  /// drained voters follow it if they wait for each other or the quorum needs them. Every canary
-  /// must run on another node by then.
+  /// Whether the member is down because of its node, so that its old settings are not to blame. The
+  /// new settings may allow other nodes. So a drained voter does not wait if the quorum needs it or
+  /// several are drained, once every voter with the new settings runs on another node.
   private boolean awaitsNode(ObservedMember member) {
     if (s.isDrained(member)) {
       List<ObservedMember> voters = s.spread().voters();

@@ -257,8 +257,8 @@ public final class Situation {
     return voters / 2 + 1;
   }
 
-  /// Whether a quorum of the remaining voters is healthy after this voter is removed. While one is
-  /// down, a healthy voter does not leave for others that have only just returned from a crash.
+  /// Whether there is a quorum now, and a healthy one remains after this voter is removed. If this
+  /// voter is healthy and another is not, voters that have recently crashed do not count.
   public boolean mayLose(ListedMember voter) {
     boolean wary = voter.healthy() && healthyVoters() < voters().size();
     long staying =
@@ -595,8 +595,8 @@ public final class Situation {
         : 0;
   }
 
-  /// Whether the member's claim is unbound and unlike a new one. Its size or class may be why it is
-  /// not bound.
+  /// Whether the member's claim is unbound, and is outdated or larger than a new one would be. That
+  /// may be why it is not bound.
   public boolean asksForAnotherVolume(ObservedMember member) {
     return member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present claim)
         && claim.capacity() == 0

@@ -38,8 +38,9 @@ final class AccountCalls {
   /// The users' loops share one read for this time, unless the operator changes the store.
   private static final Duration CACHE_TTL = Duration.ofSeconds(2);
 
-  /// No call of a step begins after this time. A later step makes the rest. The time starts again
-  /// after a password: until its Secret is written, each pass begins with a new one.
+  /// The time after which a step makes no further call, and leaves the rest to a later step. It
+  /// starts again when a password is set. Otherwise a slow store might never get past that call:
+  /// each pass generates a new password until the Secret is written.
   private static final Duration MAX_STEP_TIME = Duration.ofSeconds(1);
 
   /// Stands for the revision of a password that the operator has just set.
@@ -50,7 +51,7 @@ final class AccountCalls {
   private final AtomicLong writes = new AtomicLong();
   private volatile @Nullable Read last;
 
-  /// By user: the password that the store was seen to have. Trying one costs a member much.
+  /// The password that each user was last seen to have. It saves logins, which are costly.
   private final Map<String, Password> passwords = new ConcurrentHashMap<>();
 
   private record Read(StoredAccounts accounts, long writes, Instant at) {}

@@ -99,8 +99,9 @@ public final class AuthRules {
     return changes;
   }
 
-  /// Whether all users must be verified before authentication is first enabled or disabled. An edit
-  /// may have taken `--await-auth` from a restored Pod.
+  /// Whether all users must be verified before authentication is first enabled or disabled. That is
+  /// so if a Pod has `--await-auth`. Restored users count too, because an edit of the spec may have
+  /// removed that flag.
   public static boolean awaitsAuth(
       ClusterSettings settings, boolean podHasFlag, DataOrigin origin) {
     return podHasFlag

@@ -18,7 +18,8 @@ public record Grant(
     boolean root,
     List<Permission> permissions,
     @Nullable String tenant) {
-  /// The operator's roles begin with these. A user's role has the owner of all its rotations.
+  /// The name prefixes of the operator's roles. A user's role records who owns the user and its
+  /// rotations.
   static final String USER_ROLE = ManagedUsers.ROLE;
 
   static final String TENANT_ROLE = "kvorum:tenant:";
@@ -30,7 +31,8 @@ public record Grant(
     return new Grant(name, CLUSTER, true, List.of(), null);
   }
 
-  /// The name of a tenant's role. It has the prefix, because a backup has no other place for it.
+  /// The name of a tenant's role. It includes the key prefix, because a backup has no other place
+  /// for that.
   static String tenantRole(String namespace, TenantLimits tenant) {
     return TENANT_ROLE + namespace + ":" + tenant.getPrefix().toStringUtf8();
   }

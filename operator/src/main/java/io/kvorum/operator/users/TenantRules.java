@@ -60,8 +60,8 @@ public final class TenantRules {
         tenants, new TreeSet<>(foreign.stream().map(ListedRole::getName).toList()), fault);
   }
 
-  /// The roles of tenants that an unmanaged user has, and those without an owner whose namespace
-  /// has no valid entry.
+  /// The tenant roles whose prefixes no other tenant may get. These are roles that an unmanaged
+  /// user has, and roles without an owner whose namespace has no valid entry in the spec.
   private static List<ListedRole> foreignRoles(ClusterSettings settings, StoredAccounts store) {
     List<AuthSpec.Tenant> listed = listed(settings);
     Set<String> held = store.rolesOfUnmanaged();
@@ -115,7 +115,8 @@ public final class TenantRules {
     return Optional.ofNullable(settings.spec().auth()).map(AuthSpec::tenants).orElse(List.of());
   }
 
-  /// Whether a namespace has an entry, or one with a wrong namespace could have been its own.
+  /// Whether `spec.auth.tenants` may mean this namespace: it has an entry for it, or an entry with
+  /// an invalid namespace, which could be a typing error.
   static boolean mayList(ClusterSettings settings, String namespace) {
     List<AuthSpec.Tenant> listed = listed(settings);
     return entriesOf(listed, namespace).findAny().isPresent()

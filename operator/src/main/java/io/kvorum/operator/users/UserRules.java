@@ -101,8 +101,8 @@ public final class UserRules {
         users.filter(user -> user.getSpec().existingUser() == StoreUserSpec.ExistingUser.ADOPT));
   }
 
-  /// Whether a StoreUser may take over the unmanaged user of this name. A tenant may have only the
-  /// users that are its own already.
+  /// Whether a StoreUser may take over the unmanaged user of this name. That needs the admin port.
+  /// A tenant may adopt a user only if it and all its rotations already have a role of that tenant.
   static boolean mayAdopt(ObservedAccounts seen, String name) {
     if (!seen.settings().hasAdminPort() || !name.contains("/")) {
       return seen.settings().hasAdminPort();
@@ -197,8 +197,9 @@ public final class UserRules {
         .orElse(new AccountStep.Report(fault, true));
   }
 
-  /// Revokes the certificates of an earlier owner. Its users go too, which ends their watches. An
-  /// adoption keeps imported certificates, but not restored ones, which may have been revoked.
+  /// The calls that delete an earlier owner's certificate roles, and its users to end their
+  /// watches. There are none if this object adopts an imported user with its certificates. Restored
+  /// certificates are never adopted, because they may have been revoked since the backup.
   private List<AccountRules.Change> otherCertificates() {
     String own = certificateRole(user);
     List<String> others =
@@ -219,7 +220,8 @@ public final class UserRules {
     return own == null ? List.of() : AccountRules.role(store, own, List.of());
   }
 
-  /// Whether an earlier rotation is still valid. Only the status knows if it was deleted by hand.
+  /// Whether the user of an earlier rotation is still valid: the status lists it and its overlap
+  /// has not ended, or the status names no user yet.
   private boolean stillWorks(String username, Instant now) {
     StoreUserStatus status = Objects.requireNonNullElse(user.getStatus(), StoreUserStatus.EMPTY);
     List<String> previous = status.previousUsernames();

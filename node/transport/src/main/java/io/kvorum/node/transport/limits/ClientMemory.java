@@ -189,8 +189,8 @@ public final class ClientMemory {
 
   // ---- Permits
 
-  /// Whether a sender's new call may queue work. It may not if the sender's cancelled calls hold
-  /// more than all cancelled calls leave of the pool.
+  /// Whether a sender's new call may queue work. The sender is rejected while its cancelled calls
+  /// hold more than the capacity minus all cancelled work, and more than [#FREE_BYTES].
   boolean admits(Object sender) {
     if (!isCrowded) {
       return true;
@@ -368,7 +368,8 @@ public final class ClientMemory {
     rejected.forEach(Runnable::run);
   }
 
-  /// The bytes of slow connections, and of those with waiting chunks, which refill what they free.
+  /// The reserved and unsent bytes that will not be free soon: those of slow connections, and of
+  /// connections that wait to send another chunk.
   private long heldBySlowClients() {
     return Stream.concat(
             connections.stream().filter(ConnectionMemory::isSlow),
@@ -378,9 +379,9 @@ public final class ClientMemory {
         .sum();
   }
 
-  /// Closes stalled connections, the largest first, while the work of others waits. They may keep a
-  /// quarter of the room, if that work fits beside them. Those that still move get until
-  /// [#MAX_PARKED].
+  /// Closes stalled connections, the largest first, while the work of others waits. It stops when
+  /// the rest hold at most a quarter of the room, or less if the waiting work is large. A client
+  /// that still sends or reads a little is spared until that work has waited [#MAX_PARKED].
   private void closeStalled() {
     List<Permit> others =
         waiting.stream()

@@ -84,10 +84,11 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// The length of the responses that are being sent in chunks; see [#owe].
   private long owed;
 
-  /// The permits of requests that have arrived, and whose streams are open.
+  /// The number of large requests that have arrived completely and are not released yet.
   private int arrivedRequests;
 
-  /// The ticks waited for the client, and the bytes moved, since it last moved a quarter.
+  /// The ticks spent waiting for the client since its last progress. It makes progress when
+  /// `movedBytes` reaches a quarter of the bytes that it has yet to send or read.
   private volatile int ticks;
 
   private long movedBytes;
@@ -235,21 +236,22 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return CALL_BYTES + largestHeadBytes;
   }
 
-  /// Counts reserved memory that the client has yet to fill. A negative number ends that.
+  /// Adds to the memory that is reserved for request bytes still to come. A negative number
+  /// subtracts.
   void expect(long bytes) {
     awaited += bytes;
     isUploading = awaited > 0;
     changed();
   }
 
-  /// Counts a request that keeps its permit until it is answered. -1 ends that.
+  /// Counts a large request that has arrived completely: 1, and -1 when it is released.
   void countArrived(int requests) {
     arrivedRequests += requests;
     changed();
   }
 
-  /// Counts the length of a response that keeps a permit until its last chunk is taken. The
-  /// client's pace is measured over all of it. A negative number ends that.
+  /// Adds to the length of the responses that are being sent in chunks. A negative number
+  /// subtracts. The client's progress is measured against that whole length.
   public void owe(long bytes) {
     owed += bytes;
     followStall();
@@ -367,8 +369,9 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
         task);
   }
 
-  /// Runs another attempt at a request that has met a full queue. The more requests the connection
-  /// has open, the later that is, so that each connection makes about as many attempts.
+  /// Schedules another attempt at a request that has met a full queue. The delay grows with the
+  /// memory of the connection's open calls, so a connection with many calls retries no more often
+  /// than one with few.
   public void retry(Runnable attempt) {
     execute(() -> schedule(attempt, RETRY_MILLIS + kept / KEPT_BYTES_PER_MILLI));
   }

@@ -244,7 +244,8 @@ public final class Permit implements ResponseBudget, AutoCloseable {
     });
   }
 
-  /// Forgets the work so far. It keeps the memory only if it has waited for it.
+  /// Resets the size of the work to 0, for another attempt. It releases its memory, unless that was
+  /// granted after a wait.
   public void startAgain() {
     needed = 0;
     if (!wasGranted) {
@@ -258,8 +259,9 @@ public final class Permit implements ResponseBudget, AutoCloseable {
     release();
   }
 
-  /// Like [#reset], before the next chunk of a response. That counts as the connection's backlog at
-  /// once, or a slow client's streams would all get memory before the first has written.
+  /// Like [#reset], and from now on counts what it reserves as the connection's backlog. Call it
+  /// before the next chunk of a response. Otherwise all streams of a slow client would get memory
+  /// before the first has written.
   public void resetForChunk() {
     reset();
     isForChunks = true;

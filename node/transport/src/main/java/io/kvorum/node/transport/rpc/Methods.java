@@ -206,7 +206,8 @@ public final class Methods {
   }
 
   /// Returns the status to end a call with. Unavailable becomes Unknown, with the same text, if a
-  /// client would otherwise repeat a write that may have taken effect. "No leader" has had none.
+  /// client would otherwise repeat a write that may have taken effect. "No leader" stays
+  /// Unavailable, because such a write has had no effect.
   static Status notRepeated(String name, Status status) {
     boolean repeated =
         status.getCode() == Status.Code.UNAVAILABLE
