@@ -35,7 +35,7 @@ final class QuorumProbe implements AutoCloseable {
         .flatMap(voter -> voter.attributes().clientUrls().stream())
         .filter(url -> url.startsWith("http"))
         .distinct()
-        .forEach(url -> Thread.ofVirtual().name("witness-search").start(() -> keepAsking(url)));
+        .forEach(url -> Thread.ofVirtual().name("quorum-probe").start(() -> keepAsking(url)));
   }
 
   private void keepAsking(String url) {
@@ -64,7 +64,7 @@ final class QuorumProbe implements AutoCloseable {
               .getStatus()
           == ServingStatus.SERVING;
     } catch (StatusRuntimeException e) {
-      LOG.debug("{} is not a witness", channel.authority(), e);
+      LOG.debug("{} does not confirm a quorum", channel.authority(), e);
       channel.resetConnectBackoff();
       return false;
     }
