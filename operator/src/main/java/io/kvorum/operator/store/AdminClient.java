@@ -109,7 +109,7 @@ public final class AdminClient implements AutoCloseable {
   private static final Metadata.Key<String> SNAPSHOT = key("kvorum-snapshot");
   private static final Metadata.Key<String> STATE_ID = key("kvorum-state-id");
   private static final Metadata.Key<String> BY_MAJORITY = key("kvorum-corrupt-by-majority");
-  private static final Metadata.Key<String> QUORUM_CONFIRMED = key("kvorum-witness");
+  private static final Metadata.Key<String> QUORUM_CONFIRMED = key("kvorum-quorum");
   private static final Metadata.Key<String> REQUIRES_LEADER = key("hasleader");
   private static final Metadata.Key<String> LIVE_BYTES = key("kvorum-live-bytes");
   private static final Metadata.Key<String> DISK_FREE_BYTES = key("kvorum-disk-free-bytes");

@@ -154,7 +154,7 @@ class AuthTest {
         new OperatorConfirmation(
             LocalCluster.CLUSTER_ID, backend::accounts, hasAdminPort, () -> believed.set(true));
     var headers = new Metadata();
-    headers.put(Metadata.Key.of("kvorum-witness", Metadata.ASCII_STRING_MARSHALLER), clusterId);
+    headers.put(Metadata.Key.of("kvorum-quorum", Metadata.ASCII_STRING_MARSHALLER), clusterId);
     var caller = new ClientIdentity.Known(new Identity(user, backend.accounts().revision(), true));
     Context.current()
         .withValue(ClientIdentity.Credentials.KEY, () -> caller)

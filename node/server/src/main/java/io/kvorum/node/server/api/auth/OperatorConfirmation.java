@@ -10,7 +10,7 @@ import io.kvorum.node.server.api.ClientIdentity;
 import java.util.function.Supplier;
 
 /// Accepts the operator's confirmation that the other members serve, from the header
-/// `kvorum-witness`.
+/// `kvorum-quorum`.
 ///
 /// That needs a peer's certificate on the admin port. A member without that port believes whoever
 /// may remove members. The header of any other caller is ignored.
@@ -18,7 +18,7 @@ public record OperatorConfirmation(
     long clusterId, Supplier<Accounts> accounts, boolean hasAdminPort, Runnable quorumConfirmed)
     implements ServerInterceptor {
   private static final Metadata.Key<String> CLUSTER_ID =
-      Metadata.Key.of("kvorum-witness", Metadata.ASCII_STRING_MARSHALLER);
+      Metadata.Key.of("kvorum-quorum", Metadata.ASCII_STRING_MARSHALLER);
 
   @Override
   public <Q, S> ServerCall.Listener<Q> interceptCall(
