@@ -46,7 +46,7 @@ record Rollback(Calls calls, PrintWriter out) {
         handOver(plan, copy, users);
       } catch (PluginException | KubernetesClientException e) {
         out.println(
-            "The cluster may be fenced. Run this again, or cancel as docs/run/migration.md says.");
+            "The cluster may be fenced. Run this again, or cancel as docs/run/migration-rollback.md says.");
         throw e;
       }
     }
