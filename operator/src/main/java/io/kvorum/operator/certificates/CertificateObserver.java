@@ -67,6 +67,8 @@ public final class CertificateObserver {
   }
 
   /// A failure is returned instead of thrown, so that member repairs continue.
+  ///
+  /// @throws KubernetesClientException if the spec is new, and the API server is away
   public CertificateState observe(ClusterSettings settings, List<Pod> pods, Instant now) {
     boolean edited = !settings.spec().equals(spec);
     if (edited) {
@@ -93,6 +95,10 @@ public final class CertificateObserver {
                       new PlaneSecrets(client, settings, read, plane, membersMayAsk, now), pods))
               .reduce(bySpec(settings, pods), CertificateState::and);
     } catch (KubernetesClientException e) {
+      if (edited && ApiRejection.isOutage(e)) {
+        spec = null;
+        throw e;
+      }
       // The error is transient. What was usable still is, but no step may rest on it.
       found =
           edited

@@ -18,6 +18,7 @@ import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.operator.cluster.status.ErrorStatus;
 import io.kvorum.operator.cluster.status.OperatorMetrics;
+import io.kvorum.operator.kubernetes.ApiRejection;
 import io.kvorum.operator.kubernetes.EditedOrStatusLost;
 import io.kvorum.operator.kubernetes.EventRecorder;
 import io.kvorum.operator.kubernetes.KubernetesClients;
@@ -55,6 +56,9 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   /// The number of consecutive failures before the status reports them. Brief API errors are
   /// normal.
   private static final int QUIET_FAILURES = 3;
+
+  /// The same while the API server is away: three minutes, in which it may restart.
+  private static final int QUIET_OUTAGES = 11;
 
   /// Twice the longest call to a member.
   public static final Duration STALE_AFTER = Duration.ofMinutes(1);
@@ -251,7 +255,8 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   @Override
   public ErrorStatusUpdateControl<StoreCluster> updateErrorStatus(
       StoreCluster cluster, Context<StoreCluster> context, Exception cause) {
-    if (context.getRetryInfo().map(RetryInfo::getAttemptCount).orElse(0) >= QUIET_FAILURES) {
+    int quiet = ApiRejection.isOutage(cause) ? QUIET_OUTAGES : QUIET_FAILURES;
+    if (context.getRetryInfo().map(RetryInfo::getAttemptCount).orElse(0) >= quiet) {
       latest(cluster).ifPresent(there -> reportStale(there, ErrorStatus.failure(cause)));
     }
     return ErrorStatusUpdateControl.defaultErrorProcessing();

@@ -1,5 +1,6 @@
 package io.kvorum.operator.cluster;
 
+import io.kvorum.operator.kubernetes.ApiRejection;
 import io.kvorum.operator.kubernetes.WriteGuard;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
@@ -48,8 +49,8 @@ public final class RejectedSteps {
   private boolean busy;
   private boolean othersHadTurn;
 
-  /// A step that keeps throwing is passed over in the end, like one that keeps conflicting. An
-  /// urgent one does not throw, because the reconciler would back off.
+  /// A step that keeps throwing is passed over in the end, like one that keeps conflicting, unless
+  /// the API server is away. An urgent one does not throw, because the reconciler would back off.
   StepOutcome attempt(Step step, boolean isUrgent, Supplier<StepOutcome> act, InstantSource clock) {
     StepOutcome outcome;
     try {
@@ -59,7 +60,9 @@ public final class RejectedSteps {
     } catch (RuntimeException e) {
       outcome = new StepOutcome.Conflict(e.toString());
       if (!isUrgent) {
-        record(step, outcome, clock.instant());
+        if (!ApiRejection.isOutage(e)) {
+          record(step, outcome, clock.instant());
+        }
         throw e;
       }
     }

@@ -55,6 +55,8 @@ public final class PodDryRun {
 
   /// The reason why the desired Pod is rejected. Empty if it is accepted, or if all Pods already
   /// match it.
+  ///
+  /// @throws KubernetesClientException if the API server is away
   public Optional<String> rejection(ClusterSettings settings, Collection<Pod> pods, Instant now) {
     DesiredState desired = settings.desired();
     String template = desired.templates().of(desired.peerScheme());
@@ -103,6 +105,9 @@ public final class PodDryRun {
       client.resource(wanted).dryRun(true).fieldValidation(Validation.STRICT).create();
       return null;
     } catch (KubernetesClientException e) {
+      if (ApiRejection.isOutage(e)) {
+        throw e;
+      }
       String words =
           ApiRejection.messageOf(e)
               .orElse("the dry run of creating the Pod failed: " + e.getMessage());

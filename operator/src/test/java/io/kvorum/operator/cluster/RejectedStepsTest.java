@@ -3,10 +3,12 @@ package io.kvorum.operator.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.crds.ChangeType;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
+import java.net.ConnectException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -103,6 +105,20 @@ final class RejectedStepsTest {
       rejections.record(STEP, new StepOutcome.Applied(), now);
     }
     assertThat(rejections.at(now)).containsKey(STEP);
+  }
+
+  @Test
+  void outageOfTheApiServer_rejectsNoStep() {
+    var outage = new KubernetesClientException("it failed", new ConnectException());
+    Supplier<StepOutcome> failing =
+        () -> {
+          throw outage;
+        };
+    for (int i = 0; i < 20; i++) {
+      assertThatThrownBy(() -> rejections.attempt(STEP, false, failing, () -> Instant.EPOCH))
+          .isSameAs(outage);
+    }
+    assertThat(rejections.at(Instant.EPOCH)).isEmpty();
   }
 
   @Test

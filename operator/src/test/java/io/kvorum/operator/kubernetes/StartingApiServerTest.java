@@ -11,7 +11,6 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -23,19 +22,23 @@ final class StartingApiServerTest {
 
   @ParameterizedTest
   @ValueSource(ints = {403, 500})
-  void denial_ofAServerThatIsNotReady_isTransient(int readyz) throws IOException {
-    assertThat(rejection(readyz)).isEmpty();
+  void denial_ofAServerThatIsNotReady_isAnOutage(int readyz) throws IOException {
+    KubernetesClientException denial = denial(readyz);
+    assertThat(ApiRejection.messageOf(denial)).isEmpty();
+    assertThat(denial).matches(ApiRejection::isOutage);
   }
 
   /// A proxy may not serve `/readyz`.
   @ParameterizedTest
   @ValueSource(ints = {200, 404})
   void otherDenial_isARejection(int readyz) throws IOException {
-    assertThat(rejection(readyz)).contains("secrets is forbidden");
+    KubernetesClientException denial = denial(readyz);
+    assertThat(ApiRejection.messageOf(denial)).contains("secrets is forbidden");
+    assertThat(ApiRejection.isOutage(denial)).isFalse();
   }
 
   /// Reads a Secret from a server that forbids it, and answers `/readyz` with this code.
-  private static Optional<String> rejection(int readyz) throws IOException {
+  private static KubernetesClientException denial(int readyz) throws IOException {
     var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext(
         "/",
@@ -55,10 +58,9 @@ final class StartingApiServerTest {
     config.setOauthToken("token");
     config.setRequestRetryBackoffLimit(0);
     try (KubernetesClient client = KubernetesClients.forOperator(config)) {
-      return ApiRejection.messageOf(
-          catchThrowableOfType(
-              KubernetesClientException.class,
-              () -> client.secrets().inNamespace("default").withName("peer").get()));
+      return catchThrowableOfType(
+          KubernetesClientException.class,
+          () -> client.secrets().inNamespace("default").withName("peer").get());
     } finally {
       server.stop(0);
     }

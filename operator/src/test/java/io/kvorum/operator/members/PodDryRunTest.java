@@ -1,6 +1,7 @@
 package io.kvorum.operator.members;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.fabric8.kubernetes.api.model.Status;
 import io.fabric8.kubernetes.api.model.StatusBuilder;
@@ -8,7 +9,10 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
 import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
 import io.kvorum.operator.Demo;
+import io.kvorum.operator.kubernetes.ApiRejection;
 import io.kvorum.operator.objects.ClusterSettings;
+import java.io.IOException;
+import java.net.ServerSocket;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -67,6 +71,23 @@ final class PodDryRunTest {
   void rejectedPod_isToldInKubernetesWords() {
     answer(422, "Pod \"demo-0\" is invalid");
     assertThat(rejection("2")).hasValue("Pod \"demo-0\" is invalid");
+  }
+
+  @Test
+  void apiServerThatIsAway_rejectsNoPod() {
+    server.destroy();
+    assertThatThrownBy(() -> rejection("2")).matches(ApiRejection::isOutage);
+  }
+
+  @Test
+  void podThatGetsNoAnswer_isRejected() throws IOException {
+    try (var silent = new ServerSocket(0)) {
+      client
+          .getConfiguration()
+          .setMasterUrl("http://localhost:%d/".formatted(silent.getLocalPort()));
+      client.getConfiguration().setRequestTimeout(100);
+      assertThat(rejection("2")).get().asString().startsWith("the dry run");
+    }
   }
 
   @Test
