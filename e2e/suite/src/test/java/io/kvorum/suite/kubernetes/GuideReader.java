@@ -58,7 +58,7 @@ final class GuideReader implements AutoCloseable {
     return givenManifest("e2e/suite/src/test/resources/guide-etcd.yaml")
         .given("kubectl wait sts/etcd --for=jsonpath={.status.readyReplicas}=3 --timeout=10m")
         .given("etcd=$(kubectl get service/etcd -o jsonpath='{.spec.clusterIP}')")
-        .given("etcdctl --endpoints $etcd:2379 --command-timeout 1m put greeting hello");
+        .given("etcdctl --endpoints $etcd:2379 put greeting hello");
   }
 
   private GuideReader givenManifest(String path) throws IOException {
