@@ -85,6 +85,8 @@ final class SoakSampler {
         spec:
           nodeSelector: {%2$s: %3$s}
           terminationGracePeriodSeconds: 0
+          # The Jobs' group. A local volume gets the group of the first Pod that mounts it.
+          securityContext: {fsGroup: 65532}
           containers:
             - name: du
               image: busybox:1.37
