@@ -2,6 +2,7 @@ package io.kvorum.operator.backup;
 
 import io.kvorum.crds.BackupType;
 import io.kvorum.crds.Finding;
+import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreState;
 import io.kvorum.operator.kubernetes.StoreStates;
@@ -11,6 +12,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// What a schedule must remember. It is saved in a StoreState before a run is created, so a
@@ -32,7 +34,23 @@ public record ScheduleState(
   public record LastRun(Instant servedAt, @Nullable Failure failure) {}
 
   /// The last of `count` failures in a row.
-  public record Failure(int count, Instant at, Finding finding) {}
+  public record Failure(int count, Instant at, Finding finding) {
+
+    private static final Set<Reason> INTERRUPTIONS =
+        Set.of(
+            Reason.STORE_UNAVAILABLE,
+            Reason.POD_LOST,
+            Reason.CANCELLED,
+            Reason.CLUSTER_ID_MISMATCH);
+
+    /// One rolling restart can interrupt a run for each member.
+    private static final int QUIET_INTERRUPTIONS = 5;
+
+    /// Whether a person must act. A retry mends a run that was only interrupted.
+    boolean needsPerson() {
+      return !INTERRUPTIONS.contains(finding.reason()) || count > QUIET_INTERRUPTIONS;
+    }
+  }
 
   /// A run, and the cluster and location that it was started for.
   public record Current(

@@ -7,9 +7,11 @@ import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreBackupScheduleStatus;
 import io.kvorum.crds.StoreBackupStatus;
+import io.kvorum.operator.backup.ScheduleState.Failure;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.kubernetes.ConditionList.Readiness;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -80,10 +82,12 @@ public final class ScheduleStatusBuilder {
   private void addReady() {
     Optional<Finding> mistake = mistake();
     Finding obstacle = observed.source().obstacle();
+    List<Failure> failures =
+        Stream.of(BackupType.values()).flatMap(type -> failure(type).stream()).toList();
     Optional<Finding> problem =
         stuckRun()
             .or(() ->
-                Stream.of(BackupType.values()).flatMap(type -> failure(type).stream()).findFirst())
+                failures.stream().filter(Failure::needsPerson).map(Failure::finding).findFirst())
             .or(this::fork);
     StoreBackupStatus newest = coverage.newest();
     if (mistake.isPresent()) {
@@ -95,6 +99,8 @@ public final class ScheduleStatusBuilder {
       conditions.add(Readiness.RECONCILING, obstacle);
     } else if (problem.isPresent()) {
       conditions.add(Readiness.STALLED, problem.get());
+    } else if (!failures.isEmpty()) {
+      conditions.add(Readiness.RECONCILING, failures.getFirst().finding());
     } else if (newest != null) {
       String warning = newest.warning() == null ? "" : "; " + newest.warning();
       conditions.add(
@@ -146,14 +152,13 @@ public final class ScheduleStatusBuilder {
         .map(ObservedSchedule.Run::finding);
   }
 
-  private Optional<Finding> failure(BackupType type) {
-    return Optional.ofNullable(decision.memory().lastRun(type).failure())
-        .map(ScheduleState.Failure::finding);
+  private Optional<Failure> failure(BackupType type) {
+    return Optional.ofNullable(decision.memory().lastRun(type).failure());
   }
 
   private void addVerified() {
     BackupVerification verification = coverage.verification();
-    Optional<Finding> failure = failure(BackupType.VERIFIED);
+    Optional<Finding> failure = failure(BackupType.VERIFIED).map(Failure::finding);
     if (!settings.verifies()) {
       conditions.add(
           ConditionType.VERIFIED,

@@ -91,7 +91,7 @@ final class JobMapper {
     return newestFirst.stream()
         .filter(pod -> end(pod).isEmpty() && !"Failed".equals(status(pod).getPhase()))
         .findFirst()
-        .map(pod -> lingers(pod, now) ? lost(pod) : unfinished(job, pod, warning))
+        .map(pod -> lingers(pod, now) ? lost(pod) : unfinished(job, pod, now, warning))
         .orElseGet(() -> waiting(name, warning.apply(job)));
   }
 
@@ -188,9 +188,15 @@ final class JobMapper {
   }
 
   private static JobState unfinished(
-      Job job, Pod pod, Function<HasMetadata, Optional<String>> warning) {
+      Job job, Pod pod, Instant now, Function<HasMetadata, Optional<String>> warning) {
     if (container(pod).map(ContainerState::getRunning).isPresent()) {
       return new JobState.Running(pod.getMetadata().getName());
+    }
+    // The Pod of the previous Job may still hold its place on the node.
+    if (unscheduled(pod).isPresent()
+        && now.isBefore(
+            Instant.parse(pod.getMetadata().getCreationTimestamp()).plus(Jobs.SLOW_TO_START))) {
+      return waiting(job.getMetadata().getName(), Optional.empty());
     }
     Optional<String> unscheduled =
         unscheduled(pod)

@@ -26,8 +26,8 @@ public final class Jobs {
   /// class is out of space. It is half of the time after which a blocked recovery gives up.
   public static final Duration CLAIM_LIMIT = Duration.ofMinutes(5);
 
-  /// A Job or Pod that has not started after this time may have an Event that says why.
-  private static final Duration SLOW_TO_START = Duration.ofSeconds(20);
+  /// A Job or Pod may take this long to start. Then the scheduler or an Event may say why it can't.
+  static final Duration SLOW_TO_START = Duration.ofSeconds(20);
 
   private final KubernetesClient client;
   private final HasMetadata owner;

@@ -177,6 +177,19 @@ final class SchedulePlannerTest {
   }
 
   @Test
+  void interruptedRun_stallsOnlyIfItsRetriesFailToo() {
+    var world = new ScheduleSimulation(DAILY);
+    world.failing.put(FULL, Reason.STORE_UNAVAILABLE);
+    world.run(ofMinutes(10));
+    assertThat(world.starts(FULL)).hasSize(5);
+    assertThat(world.condition(ConditionType.READY)).isEqualTo("False StoreUnavailable");
+    assertThat(world.condition(ConditionType.STALLED)).startsWith("False");
+
+    world.run(ofMinutes(10));
+    assertThat(world.condition(ConditionType.STALLED)).isEqualTo("True StoreUnavailable");
+  }
+
+  @Test
   void badChain_getsOneFullBackup_andDeltasGoOn() {
     ScheduleSimulation world = settled();
     world.failing.put(VERIFIED, Reason.HASH_MISMATCH);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.Reason;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -65,6 +66,25 @@ final class JobMapperTest {
     assertThat(JobProgress.lastStep("3 s: listing\n6 s: uploading: 5%\nWarning: slow\n"))
         .isEqualTo(": uploading: 5%");
     assertThat(JobProgress.lastStep("Warning: slow\n")).isEmpty();
+  }
+
+  @Test
+  void podWithoutANode_isStuckOnlyAfterAWhile() {
+    Job job = Serialization.unmarshal("metadata: {name: j}", Job.class);
+    List<Pod> pods =
+        List.of(
+            Serialization.unmarshal(
+                """
+                metadata: {name: p, creationTimestamp: '1970-01-01T00:00:00Z'}
+                status: {conditions: [{type: PodScheduled, status: 'False', message: no cpu}]}
+                """,
+                Pod.class));
+
+    assertThat(JobMapper.state(job, pods, Instant.ofEpochSecond(19), _ -> Optional.empty()))
+        .isEqualTo(new JobState.Waiting(Reason.STARTING, "Job j is starting", false));
+    assertThat(JobMapper.state(job, pods, Instant.ofEpochSecond(20), _ -> Optional.empty()))
+        .isEqualTo(
+            new JobState.Waiting(Reason.JOB_CANNOT_START, "Job j cannot start: no cpu", true));
   }
 
   @Test

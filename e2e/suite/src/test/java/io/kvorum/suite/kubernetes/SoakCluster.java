@@ -119,7 +119,7 @@ final class SoakCluster implements Closeable {
         clusterRef: {name: %1$s}, schedule: '* * * * *', deltas: {interval: 30s},
           verification: {schedule: '*/5 * * * *'}, retention: {keepLast: 3},
           destination: {volume: {claimName: %2$s, subPath: %1$s}},
-          job: {resources: {requests: {cpu: 400m}, limits: {memory: 1Gi}},
+          job: {resources: {requests: {cpu: 300m}, limits: {memory: 1Gi}},
             podTemplate: {spec: {nodeSelector: {%3$s: %4$s}}}}\
         """
             .formatted(name, claim, POOL, pool));

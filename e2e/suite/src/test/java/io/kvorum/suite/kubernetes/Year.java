@@ -158,7 +158,14 @@ final class Year {
   private void readStatuses() {
     for (StatusWatch watch : watches) {
       for (StatusWatch.State state : watch.take()) {
-        if (state.stalled()) {
+        // A backup fails if its member stops. Its schedule must retry it without a person.
+        boolean isInterrupted =
+            watch.kind.equals("kvb")
+                && state.name().startsWith(PRODUCTION)
+                && state.why().startsWith("StoreUnavailable");
+        if (isInterrupted) {
+          journal.progress("  %s was interrupted: %s".formatted(state.name(), state.why()));
+        } else if (state.stalled()) {
           journal.finding("%s/%s is Stalled: %s".formatted(watch.kind, state.name(), state.why()));
         }
         if (watch.kind.equals("kvb") && state.phase().equals("Succeeded")) {
