@@ -180,6 +180,7 @@ nav:
           - develop/localkube.md
           - develop/fuzzing.md
           - develop/faults.md
+          - develop/comparisons.md
           - develop/ordinary-day.md
           - develop/soak.md
           - develop/benchmarks.md
