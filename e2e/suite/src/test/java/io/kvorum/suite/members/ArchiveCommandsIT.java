@@ -65,6 +65,13 @@ final class ArchiveCommandsIT {
       assertThat(earlier.path("revision").asLong()).isEqualTo(revisions.get(1));
       assertThat(earlier.path("leases").asInt()).as("the one that keys have").isOne();
       newestIsRestoredOnce_andDamageIsRejected(uri, verified, delta);
+
+      // A schedule quietly retries only StoreUnavailable.
+      for (String line : List.of("user add root:pw", "user grant-role root root", "auth enable")) {
+        from.succeed(line.split(" ", -1));
+      }
+      assertThat(run(1, "backup", uri, "--user=root:wrong").at("/error/reason").asText())
+          .isEqualTo("RequestRejected");
     }
   }
 

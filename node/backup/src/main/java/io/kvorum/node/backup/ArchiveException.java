@@ -23,6 +23,8 @@ public final class ArchiveException extends RuntimeException {
     OUT_OF_RANGE("OutOfRange"),
     HASH_MISMATCH("HashMismatch"),
     STORE_UNAVAILABLE("StoreUnavailable"),
+    /// The store answers, but denies the call, or is corrupt.
+    REQUEST_REJECTED("RequestRejected"),
     DISK_FULL("DiskFull"),
     DATA_DIR_NOT_EMPTY("DataDirNotEmpty"),
     NO_DATA("NoData"),
@@ -39,16 +41,9 @@ public final class ArchiveException extends RuntimeException {
     public String text() {
       return text;
     }
-
-    private boolean mayPass() {
-      return this == DESTINATION_UNAVAILABLE
-          || this == STORE_UNAVAILABLE
-          || this == SOURCE_UNAVAILABLE;
-    }
   }
 
   private final Reason reason;
-  private final boolean mayPass;
 
   public ArchiveException(Reason reason, String message) {
     this(reason, message, null);
@@ -57,14 +52,6 @@ public final class ArchiveException extends RuntimeException {
   public ArchiveException(Reason reason, String message, @Nullable Throwable cause) {
     super(message, cause);
     this.reason = reason;
-    mayPass = reason.mayPass();
-  }
-
-  /// A failure of which the reason alone does not tell whether it may pass.
-  public ArchiveException(Reason reason, String message, boolean mayPass) {
-    super(message);
-    this.reason = reason;
-    this.mayPass = mayPass;
   }
 
   public static ArchiveException of(DestinationException failure) {
@@ -75,13 +62,7 @@ public final class ArchiveException extends RuntimeException {
           case FULL -> Reason.DESTINATION_FULL;
           case UNAVAILABLE, NO_SUCH_BUCKET -> Reason.DESTINATION_UNAVAILABLE;
         };
-    var result =
-        new ArchiveException(
-            reason,
-            String.valueOf(failure.getMessage()),
-            failure.kind() == DestinationException.Kind.UNAVAILABLE);
-    result.initCause(failure);
-    return result;
+    return new ArchiveException(reason, String.valueOf(failure.getMessage()), failure);
   }
 
   /// The failure of a work file.
@@ -97,11 +78,6 @@ public final class ArchiveException extends RuntimeException {
 
   public Reason reason() {
     return reason;
-  }
-
-  /// Whether the same command could succeed unchanged.
-  public boolean mayPass() {
-    return mayPass;
   }
 
   public String text() {

@@ -14,7 +14,6 @@ public final class StartFailure extends RuntimeException {
       Pattern.compile("(?i)permission denied|read-only file system|operation not permitted");
 
   private final ExitCode exitCode;
-  private boolean isInUse;
 
   public StartFailure(ExitCode exitCode, String message) {
     super(message);
@@ -29,17 +28,6 @@ public final class StartFailure extends RuntimeException {
   /// A configuration error. The message should give the name, the value and the fix.
   public static StartFailure configuration(String message) {
     return new StartFailure(ExitCode.FATAL, message);
-  }
-
-  /// A directory that another process has locked.
-  public static StartFailure inUse(String message) {
-    var failure = configuration(message);
-    failure.isInUse = true;
-    return failure;
-  }
-
-  public boolean isInUse() {
-    return isInUse;
   }
 
   /// The end of a removed member. Start scripts search the log for these words of etcd.

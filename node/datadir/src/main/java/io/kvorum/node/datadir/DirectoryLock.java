@@ -34,7 +34,7 @@ final class DirectoryLock implements AutoCloseable {
     if (lock(channel, false) == null) {
       String holder = read(channel);
       channel.close();
-      throw StartFailure.inUse(
+      throw StartFailure.configuration(
           "directory "
               + directory
               + " is in use by process "

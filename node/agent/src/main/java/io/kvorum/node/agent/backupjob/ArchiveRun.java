@@ -56,7 +56,7 @@ final class ArchiveRun implements AutoCloseable {
       try {
         report = perform(invocation, work);
       } catch (ArchiveException e) {
-        writeResult(invocation, error(e.reason().text(), e.text(), e.mayPass()));
+        writeResult(invocation, error(e.reason().text(), e.text()));
         throw ClientFailure.error(e.text());
       }
       writeResult(invocation, report.json());
@@ -102,9 +102,9 @@ final class ArchiveRun implements AutoCloseable {
     return e.getStackTrace().length == 0 ? "an unknown place" : e.getStackTrace()[0].toString();
   }
 
-  private static ObjectNode error(String reason, String message, boolean retry) {
+  private static ObjectNode error(String reason, String message) {
     ObjectNode result = JsonTrees.newObject();
-    result.putObject("error").put("reason", reason).put("message", message).put("retry", retry);
+    result.putObject("error").put("reason", reason).put("message", message);
     return result;
   }
 
@@ -157,7 +157,7 @@ final class ArchiveRun implements AutoCloseable {
   private void giveUp(String why) {
     print("Error: " + why);
     try {
-      writeResult(invocation, error("NoProgress", why, true));
+      writeResult(invocation, error("NoProgress", why));
     } catch (ClientFailure e) {
       print(e.text());
     }

@@ -114,11 +114,10 @@ final class FollowerChoice {
         failures.add(e);
       }
     }
-    boolean mayPass = failures.stream().allMatch(ArchiveException::mayPass);
+    boolean rejects = failures.stream().anyMatch(e -> e.reason() == Reason.REQUEST_REJECTED);
     throw new ArchiveException(
-        Reason.STORE_UNAVAILABLE,
-        failures.stream().map(ArchiveException::text).collect(Collectors.joining(". ")),
-        mayPass);
+        rejects ? Reason.REQUEST_REJECTED : Reason.STORE_UNAVAILABLE,
+        failures.stream().map(ArchiveException::text).collect(Collectors.joining(". ")));
   }
 
   private Candidate status(Client member) {

@@ -89,7 +89,7 @@ record OfflineWork(ArchiveRun run) implements Replayer {
     try {
       return run.follow(progress -> OfflineCall.run(() -> command.apply(progress)));
     } catch (OfflineFailure e) {
-      throw new ArchiveException(reason(e), e.text(), e.mayPass());
+      throw new ArchiveException(reason(e), e.text());
     }
   }
 

@@ -243,10 +243,9 @@ record RemoteMember(
   static ArchiveException failure(String member, ErrorType type, String words) {
     return type.isDenied() || type == ErrorType.CORRUPT || type == ErrorType.REJECTED
         ? new ArchiveException(
-            Reason.STORE_UNAVAILABLE,
+            Reason.REQUEST_REJECTED,
             "%s rejects the call: %s; a backup needs a healthy member, and the role root (--user, --cert)"
-                .formatted(member, words),
-            false)
+                .formatted(member, words))
         : new ArchiveException(
             Reason.STORE_UNAVAILABLE,
             "cannot read from %s: %s; check the address, TLS, and that the cluster has a quorum"

@@ -432,10 +432,9 @@ sealed interface RestoreSource extends AutoCloseable {
             new ImportSource(run.invocation())
                 .download(file, run.flags().count("max-bytes"), percent);
       } catch (StoreFailure e) {
-        throw new ArchiveException(
-            Reason.SOURCE_UNAVAILABLE, e.text(), e.kind() != StoreFailure.Kind.REJECTED);
+        throw new ArchiveException(Reason.SOURCE_UNAVAILABLE, e.text());
       } catch (ClientFailure e) {
-        throw new ArchiveException(Reason.SOURCE_UNAVAILABLE, e.text(), false);
+        throw new ArchiveException(Reason.SOURCE_UNAVAILABLE, e.text());
       } catch (IOException e) {
         throw ArchiveException.of(file, e);
       }

@@ -63,7 +63,7 @@ final class RunProgress {
 
   private void requireNotCancelled() {
     if (cancelled) {
-      throw new ArchiveException(Reason.INTERNAL, "interrupted while " + step, true);
+      throw new ArchiveException(Reason.INTERNAL, "interrupted while " + step);
     }
   }
 

@@ -57,9 +57,6 @@ final class RunProgressTest {
     assertThatThrownBy(() -> progress.follow(command))
         .isInstanceOfSatisfying(
             ArchiveException.class,
-            failure -> {
-              assertThat(failure.reason()).isEqualTo(ArchiveException.Reason.INTERNAL);
-              assertThat(failure.mayPass()).isTrue();
-            });
+            failure -> assertThat(failure.reason()).isEqualTo(ArchiveException.Reason.INTERNAL));
   }
 }

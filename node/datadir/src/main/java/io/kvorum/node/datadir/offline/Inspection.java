@@ -164,7 +164,6 @@ public final class Inspection {
   private OfflineFailure inUse() {
     return new OfflineFailure(
         Reason.INVALID_ARGUMENT,
-        "a member is running on %s: stop it first, or use 'ctl snapshot save'".formatted(data),
-        true);
+        "a member is running on %s: stop it first, or use 'ctl snapshot save'".formatted(data));
   }
 }

@@ -35,20 +35,11 @@ public final class OfflineFailure extends RuntimeException {
 
   private final Reason reason;
   private final String text;
-  private final boolean retry;
 
   public OfflineFailure(Reason reason, String text) {
-    this(reason, text, false);
-  }
-
-  /// Creates a failure.
-  ///
-  /// @param retry whether the same command may succeed later
-  OfflineFailure(Reason reason, String text, boolean retry) {
     super(text);
     this.reason = reason;
     this.text = text;
-    this.retry = retry;
   }
 
   public static OfflineFailure invalid(String text) {
@@ -69,17 +60,15 @@ public final class OfflineFailure extends RuntimeException {
   private static OfflineFailure of(StartFailure failure) {
     String text = String.valueOf(failure.getMessage());
     return switch (failure.exitCode()) {
-      // An earlier attempt may still hold the directory's lock.
-      case FATAL -> new OfflineFailure(Reason.INVALID_ARGUMENT, text, failure.isInUse());
-      case UNKNOWN_FLAG, NEWER_DATA, REMOVED, NO_PERMISSION -> invalid(text);
+      case FATAL, UNKNOWN_FLAG, NEWER_DATA, REMOVED, NO_PERMISSION -> invalid(text);
       case DAMAGED_LOG, DAMAGED_STATE, IDENTITY_LOST -> new OfflineFailure(Reason.DAMAGED, text);
       case DISK_FULL ->
           new OfflineFailure(
               Reason.DISK_FULL, text + "; the disk is full: free space, or use a larger one");
-      case DISK_FAILED, CANNOT_LISTEN -> new OfflineFailure(Reason.INTERNAL, text, true);
       case INTERNAL, OUT_OF_MEMORY ->
           new OfflineFailure(Reason.INTERNAL, String.valueOf(failure.getCause()));
-      case GRACEFUL, BROKEN_INSTALLATION -> new OfflineFailure(Reason.INTERNAL, text);
+      case DISK_FAILED, CANNOT_LISTEN, GRACEFUL, BROKEN_INSTALLATION ->
+          new OfflineFailure(Reason.INTERNAL, text);
     };
   }
 
@@ -88,17 +77,11 @@ public final class OfflineFailure extends RuntimeException {
     return new OfflineFailure(
         Reason.INTERNAL,
         "the member is running, and its files may have changed meanwhile; try again, or stop it: "
-            + text,
-        true);
+            + text);
   }
 
   public Reason reason() {
     return reason;
-  }
-
-  /// Whether the same command may succeed later.
-  public boolean mayPass() {
-    return retry;
   }
 
   public String text() {
@@ -108,11 +91,7 @@ public final class OfflineFailure extends RuntimeException {
   /// What `--result-file` gets.
   public ObjectNode json() {
     ObjectNode result = JsonTrees.newObject();
-    result
-        .putObject("error")
-        .put("reason", reason.text)
-        .put("message", shortened(text))
-        .put("retry", retry);
+    result.putObject("error").put("reason", reason.text).put("message", shortened(text));
     return result;
   }
 

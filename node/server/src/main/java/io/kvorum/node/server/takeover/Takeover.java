@@ -60,7 +60,8 @@ public final class Takeover {
     try (var file = FileChannel.open(wal, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
       // A running etcd holds this lock too.
       if (file.tryLock() == null) {
-        throw StartFailure.inUse("directory " + member + " is in use by another process: stop it");
+        throw StartFailure.configuration(
+            "directory " + member + " is in use by another process: stop it");
       }
       Optional<RestoredMember> restored = RestoredWal.read(file);
       if (restored.isPresent()) {
