@@ -126,11 +126,7 @@ final class SurvivorSurvey {
       case JobState.Running _ -> unreadable(member, "it was not read in time; raise --timeout");
       case JobState.Waiting waiting ->
           unreadable(
-              member,
-              "its volume cannot be reached: "
-                  + (waiting.stuck()
-                      ? waiting.message()
-                      : "no Pod started in time; check its node"));
+              member, "its volume was not reached in time; check its node: " + waiting.message());
     }
     return !(state instanceof JobState.Running || state instanceof JobState.Waiting);
   }

@@ -42,6 +42,9 @@ final class JobMapper {
   /// A deletion that is this late waits for a node that does not answer.
   private static final Duration DELETION_LIMIT = Duration.ofMinutes(2);
 
+  /// A Pod may wait this long for a volume to be provisioned, or for an autoscaler's new node.
+  private static final Duration SLOW_TO_SCHEDULE = Duration.ofMinutes(3);
+
   private JobMapper() {}
 
   /// Whether an object should have been gone long ago.
@@ -78,9 +81,7 @@ final class JobMapper {
     String name = job.getMetadata().getName();
     if (condition(job, "Complete").isPresent()) {
       return new JobState.Failed(
-          Reason.JOB_FAILED,
-          "the Pod of Job " + name + " was deleted before its result was read",
-          true);
+          Reason.JOB_FAILED, "the Pod of Job " + name + " was deleted before its result was read");
     }
     // Kubernetes sets Failed only when all Pods have ended, which one on a lost node never does.
     Optional<JobCondition> failed =
@@ -105,8 +106,7 @@ final class JobMapper {
             .isPresent()) {
       return end(pod)
           .map(end ->
-              new JobState.Failed(
-                  Reason.JOB_FAILED, "etcd cannot restore: " + end.getMessage(), true));
+              new JobState.Failed(Reason.JOB_FAILED, "etcd cannot restore: " + end.getMessage()));
     }
     return end(pod)
         .filter(end -> end.getExitCode() == 0 || end.getExitCode() == CtlJob.REPORTED_FAILURE)
@@ -123,15 +123,13 @@ final class JobMapper {
     if (error.hasNonNull("reason")) {
       return new JobState.Failed(
           Reason.of(error.path("reason").asText()).orElse(Reason.JOB_FAILED),
-          error.path("message").asText(),
-          error.path("retry").asBoolean());
+          error.path("message").asText());
     }
     return new JobState.Failed(
         Reason.JOB_FAILED,
         ("ctl ended with exit code %d and no result; see kubectl logs %s -n %s."
                 + " If its image is too old for the command, set job.image")
-            .formatted(end.getExitCode(), pod.getName(), pod.getNamespace()),
-        true);
+            .formatted(end.getExitCode(), pod.getName(), pod.getNamespace()));
   }
 
   private static JsonNode parse(String text) {
@@ -150,16 +148,13 @@ final class JobMapper {
       return new JobState.Failed(
           Reason.TIMED_OUT,
           "Job %s did not finish in %d seconds; %s; if it needs more time, raise job.activeDeadlineSeconds"
-              .formatted(name, job.getSpec().getActiveDeadlineSeconds(), describe),
-          true);
+              .formatted(name, job.getSpec().getActiveDeadlineSeconds(), describe));
     }
     Optional<Pod> last = newestFirst.stream().findFirst();
     Optional<ContainerStateTerminated> end = last.flatMap(JobMapper::end);
     if (end.filter(each -> "OOMKilled".equals(each.getReason())).isPresent()) {
       return new JobState.Failed(
-          Reason.OUT_OF_MEMORY,
-          "Job " + name + " ran out of memory; raise it in job.resources",
-          false);
+          Reason.OUT_OF_MEMORY, "Job " + name + " ran out of memory; raise it in job.resources");
     }
     String why =
         last.map(pod -> status(pod).getMessage())
@@ -171,11 +166,10 @@ final class JobMapper {
       return new JobState.Failed(
           Reason.DISK_FULL,
           "Job %s was evicted; a job.workVolume keeps its files off the node: %s"
-              .formatted(name, why),
-          true);
+              .formatted(name, why));
     }
     return new JobState.Failed(
-        Reason.JOB_FAILED, "Job %s failed: %s; %s".formatted(name, why, describe), true);
+        Reason.JOB_FAILED, "Job %s failed: %s; %s".formatted(name, why, describe));
   }
 
   /// A Job with a `podFailurePolicy` does not replace a Pod that is still terminating.
@@ -183,8 +177,7 @@ final class JobMapper {
     return new JobState.Failed(
         Reason.POD_LOST,
         "Pod %s was deleted but does not end; check its node"
-            .formatted(pod.getMetadata().getName()),
-        true);
+            .formatted(pod.getMetadata().getName()));
   }
 
   private static JobState unfinished(
@@ -192,31 +185,28 @@ final class JobMapper {
     if (container(pod).map(ContainerState::getRunning).isPresent()) {
       return new JobState.Running(pod.getMetadata().getName());
     }
-    // The Pod of the previous Job may still hold its place on the node.
-    if (unscheduled(pod).isPresent()
-        && now.isBefore(
-            Instant.parse(pod.getMetadata().getCreationTimestamp()).plus(Jobs.SLOW_TO_START))) {
-      return waiting(job.getMetadata().getName(), Optional.empty());
+    String name = job.getMetadata().getName();
+    Optional<PodCondition> unscheduled = unscheduled(pod);
+    if (unscheduled.isEmpty()) {
+      return waiting(
+          name,
+          container(pod)
+              .map(ContainerState::getWaiting)
+              .filter(each -> each.getReason() != null && !STARTING.contains(each.getReason()))
+              .map(each -> Objects.requireNonNullElse(each.getMessage(), each.getReason()))
+              .or(() -> warning.apply(pod)));
     }
-    Optional<String> unscheduled =
-        unscheduled(pod)
-            .map(PodCondition::getMessage)
-            // The scheduler says this of every Pod until its volume is provisioned.
-            .filter(message ->
-                Stream.of("unbound immediate", "ephemeral volume", "could not find v1.Persistent")
-                    .noneMatch(message::contains));
-    Optional<String> rejected =
-        container(pod)
-            .map(ContainerState::getWaiting)
-            .filter(each -> each.getReason() != null && !STARTING.contains(each.getReason()))
-            .map(each -> Objects.requireNonNullElse(each.getMessage(), each.getReason()));
+    String why = warning.apply(pod).orElse(unscheduled.get().getMessage());
+    if (now.isBefore(
+        Instant.parse(pod.getMetadata().getCreationTimestamp()).plus(SLOW_TO_SCHEDULE))) {
+      return new JobState.Waiting(
+          Reason.STARTING, "Job %s waits for a node: %s".formatted(name, why), false);
+    }
     String hint =
-        hasDefaultClaim(job) && unscheduled(pod).isPresent()
+        hasDefaultClaim(job)
             ? "; if its work volume is the cause, set another in job.workVolume"
             : "";
-    return waiting(
-        job.getMetadata().getName(),
-        unscheduled.or(() -> rejected).or(() -> warning.apply(pod)).map(why -> why + hint));
+    return waiting(name, Optional.of(why + hint));
   }
 
   private static JobState waiting(String job, Optional<String> obstacle) {

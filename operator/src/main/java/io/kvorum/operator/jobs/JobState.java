@@ -21,7 +21,5 @@ public sealed interface JobState {
   record Succeeded(JsonNode result) implements JobState {}
 
   /// The Job will not succeed.
-  ///
-  /// @param retry whether the same command could succeed in a new Job
-  record Failed(Reason reason, String message, boolean retry) implements JobState {}
+  record Failed(Reason reason, String message) implements JobState {}
 }

@@ -26,8 +26,8 @@ public final class Jobs {
   /// class is out of space. It is half of the time after which a blocked recovery gives up.
   public static final Duration CLAIM_LIMIT = Duration.ofMinutes(5);
 
-  /// A Job or Pod may take this long to start. Then the scheduler or an Event may say why it can't.
-  static final Duration SLOW_TO_START = Duration.ofSeconds(20);
+  /// A Job or Pod may take this long to start. Then an Event may say why it cannot.
+  private static final Duration SLOW_TO_START = Duration.ofSeconds(20);
 
   private final KubernetesClient client;
   private final HasMetadata owner;
@@ -48,8 +48,7 @@ public final class Jobs {
     if (!isOwn(job)) {
       return new JobState.Failed(
           Reason.REQUEST_REJECTED,
-          "Job %s exists and was not made for this %s; delete it".formatted(name, owner.getKind()),
-          true);
+          "Job %s exists and was not made for this %s; delete it".formatted(name, owner.getKind()));
     }
     if (JobMapper.lingers(job, now)) {
       return new JobState.Waiting(

@@ -249,7 +249,9 @@ public final class RecoveryObserver {
     return switch (job) {
       case JobState.Absent() -> new RestoreJobState.Absent();
       case JobState.Waiting waiting ->
-          new RestoreJobState.Active(uid, waiting.stuck() ? waiting.message() : null, "");
+          waiting.stuck()
+              ? new RestoreJobState.Active(uid, waiting.message(), "")
+              : new RestoreJobState.Active(uid, null, ": " + waiting.message());
       case JobState.Running _ ->
           new RestoreJobState.Active(uid, null, progress.of(metadata.getNamespace(), job));
       case JobState.Succeeded(JsonNode result) ->

@@ -124,7 +124,7 @@ final class BackupReconcilerTest {
   void unscheduledJob_namesTheOperatorsClaim() {
     assertThat(workVolume(LARGE, "")).isEqualTo("27Gi of fast");
     world.showUnscheduledPod("no storage");
-    world.later = Duration.ofMinutes(1);
+    world.later = Duration.ofMinutes(4);
     world.reconcile();
     assertThat(world.ready(world.list(StoreBackup.class).getFirst()))
         .endsWith("no storage; if its work volume is the cause, set another in job.workVolume");

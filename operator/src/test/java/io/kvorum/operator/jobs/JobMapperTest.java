@@ -31,7 +31,7 @@ final class JobMapperTest {
           ``       | terminated: {exitCode: 0, message: '{"revision":'}           | ``         | JOB_FAILED
           ``       | terminated: {exitCode: 0}                                    | ``         | JOB_FAILED
           ``       | terminated: {exitCode: 1, message: '{"revision":7}'}         | ``         | JOB_FAILED
-          ``       | terminated: {exitCode: 1, message: '{"error":{"reason":"Damaged","message":"x.db"}}'} | `` | reason=DAMAGED, message=x.db, retry=false
+          ``       | terminated: {exitCode: 1, message: '{"error":{"reason":"Damaged","message":"x.db"}}'} | `` | reason=DAMAGED, message=x.db]
           ``       | terminated: {exitCode: 137}                                  | ``         | STARTING
           Failed   | terminated: {exitCode: 137}                                  | ``         | exit code 137
           Failed   | terminated: {exitCode: 137, reason: OOMKilled}               | ``         | OUT_OF_MEMORY
@@ -80,9 +80,9 @@ final class JobMapperTest {
                 """,
                 Pod.class));
 
-    assertThat(JobMapper.state(job, pods, Instant.ofEpochSecond(19), _ -> Optional.empty()))
-        .isEqualTo(new JobState.Waiting(Reason.STARTING, "Job j is starting", false));
-    assertThat(JobMapper.state(job, pods, Instant.ofEpochSecond(20), _ -> Optional.empty()))
+    assertThat(JobMapper.state(job, pods, Instant.ofEpochSecond(179), _ -> Optional.empty()))
+        .isEqualTo(new JobState.Waiting(Reason.STARTING, "Job j waits for a node: no cpu", false));
+    assertThat(JobMapper.state(job, pods, Instant.ofEpochSecond(180), _ -> Optional.empty()))
         .isEqualTo(
             new JobState.Waiting(Reason.JOB_CANNOT_START, "Job j cannot start: no cpu", true));
   }
