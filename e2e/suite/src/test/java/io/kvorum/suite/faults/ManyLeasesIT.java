@@ -15,11 +15,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// etcd's Go client keeps many leases on one stream to a follower. The members are 5 ms apart, and
 /// the leader dies meanwhile. `KeepAlivesTest` is the gate's case.
+///
+/// It runs alone: the renewals need most of two cores.
+@Isolated
 @Tag("store")
 @Tag("nightly")
 final class ManyLeasesIT {

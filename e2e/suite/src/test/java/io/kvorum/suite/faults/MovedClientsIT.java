@@ -16,11 +16,16 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /// Go clients keep their sessions and watches when their member sends them all to another. Each has
 /// its own password, and logs in again for each stream.
+///
+/// It runs alone: all logins must get their CPU time within the TTL of a session.
+@Isolated
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @Tag("store")
+@Tag("nightly")
 final class MovedClientsIT {
   private static final int CLIENTS = Integer.getInteger("suite.clients", 120);
 
@@ -31,10 +36,8 @@ final class MovedClientsIT {
     void make(FaultyCluster cluster, LoadBalancer balancer, List<MemberProcess> members);
   }
 
-  /// The second stop sends the clients to the member that has just restarted. It is nightly,
-  /// because other tests would take the CPU time that sessions of 10 s need.
+  /// The second stop sends the clients to the member that has just restarted.
   @Test
-  @Tag("nightly")
   void rollingRestart() throws IOException {
     assertNothingIsLost(
         10,
@@ -51,7 +54,6 @@ final class MovedClientsIT {
   }
 
   @Test
-  @Tag("nightly")
   void removal() throws IOException {
     assertNothingIsLost(
         10,
@@ -75,7 +77,6 @@ final class MovedClientsIT {
 
   /// The sessions must also outlast the time in which the member notices the partition.
   @Test
-  @Tag("nightly")
   void partition() throws IOException {
     assertNothingIsLost(
         15,
