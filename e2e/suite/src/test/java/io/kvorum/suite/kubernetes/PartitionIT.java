@@ -20,8 +20,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /// A member reaches no port of the others, so only the operator can tell it that they serve.
+///
+/// It runs alone: the ten seconds hold for programs that have their CPU.
+@Isolated
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @ExtendWith(SharedKubernetes.class)
 @Tag("kubernetes")
@@ -74,6 +78,7 @@ final class PartitionIT {
         Pacing.pause(Duration.ofSeconds(15));
         assertThat(watched(kubernetes)).hasSize(1).doesNotContain(degraded);
         client.finish();
+        System.out.println("time without writes: " + client.timeWithoutWrites());
         assertThat(client.timeWithoutWrites()).isLessThan(Duration.ofSeconds(10));
         assertThat(kubernetes.kubectl("get", "events", "--field-selector=reason=MemberDegraded"))
             .contains(degraded, "cut off");
