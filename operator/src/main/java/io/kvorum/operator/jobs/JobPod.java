@@ -3,9 +3,7 @@ package io.kvorum.operator.jobs;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.fabric8.kubernetes.api.model.AffinityBuilder;
 import io.fabric8.kubernetes.api.model.Container;
-import io.fabric8.kubernetes.api.model.NodeAffinity;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.PodSpec;
@@ -21,6 +19,7 @@ import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.PodPatch;
 import io.kvorum.operator.objects.PodPolicy;
+import io.kvorum.operator.objects.PodScheduling;
 import io.kvorum.operator.objects.PodTemplate;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -168,10 +167,7 @@ final class JobPod {
   /// gets an empty one.
   private static void dropWhatOnlyMembersNeed(PodSpec pod) {
     Container main = pod.getContainers().getFirst();
-
-    pod.setTopologySpreadConstraints(List.of());
-    NodeAffinity nodes = pod.getAffinity() == null ? null : pod.getAffinity().getNodeAffinity();
-    pod.setAffinity(nodes == null ? null : new AffinityBuilder().withNodeAffinity(nodes).build());
+    PodScheduling.keepOnlyNodeRules(pod);
     Stream.concat(pod.getInitContainers().stream(), Stream.of(main))
         .flatMap(container -> container.getVolumeMounts().stream())
         .map(VolumeMount::getName)

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// What a member's Pod tells the scheduler, so that members do not fail together.
-final class PodScheduling {
+public final class PodScheduling {
   private PodScheduling() {}
 
   /// Spreads members over zones as a soft constraint: a member in a crowded zone is better than
@@ -73,9 +73,27 @@ final class PodScheduling {
                     .toList()));
   }
 
+  /// Removes the rules that relate a Pod to other Pods, and keeps what they demand of its node. A
+  /// required spread constraint admits only nodes that have its topology label.
+  public static void keepOnlyNodeRules(PodSpec pod) {
+    List<NodeSelectorRequirement> labelled =
+        pod.getTopologySpreadConstraints().stream()
+            .filter(spread -> "DoNotSchedule".equals(spread.getWhenUnsatisfiable()))
+            .map(
+                spread -> new NodeSelectorRequirement(spread.getTopologyKey(), "Exists", List.of()))
+            .toList();
+    pod.setTopologySpreadConstraints(List.of());
+    NodeAffinity nodes = pod.getAffinity() == null ? null : pod.getAffinity().getNodeAffinity();
+    pod.setAffinity(nodes == null ? null : new AffinityBuilder().withNodeAffinity(nodes).build());
+    if (!labelled.isEmpty()) {
+      require(pod, List.of(), labelled);
+    }
+  }
+
   /// Adds the requirements to each term of the node affinity, because any one term admits a node.
-  static void avoid(Pod pod, Spread.Avoided avoided) {
-    Affinity affinity = Objects.requireNonNullElseGet(pod.getSpec().getAffinity(), Affinity::new);
+  private static void require(
+      PodSpec pod, List<NodeSelectorRequirement> fields, List<NodeSelectorRequirement> labels) {
+    Affinity affinity = Objects.requireNonNullElseGet(pod.getAffinity(), Affinity::new);
     NodeAffinity nodes =
         Objects.requireNonNullElseGet(affinity.getNodeAffinity(), NodeAffinity::new);
     NodeSelector required = nodes.getRequiredDuringSchedulingIgnoredDuringExecution();
@@ -86,12 +104,19 @@ final class PodScheduling {
             terms.stream()
                 .map(term ->
                     term.edit()
-                        .addAllToMatchFields(notIn("metadata.name", avoided.nodes()))
-                        .addAllToMatchExpressions(notIn(PodTemplate.ZONE, avoided.zones()))
+                        .addAllToMatchFields(fields)
+                        .addAllToMatchExpressions(labels)
                         .build())
                 .toList()));
     affinity.setNodeAffinity(nodes);
-    pod.getSpec().setAffinity(affinity);
+    pod.setAffinity(affinity);
+  }
+
+  static void avoid(Pod pod, Spread.Avoided avoided) {
+    require(
+        pod.getSpec(),
+        notIn("metadata.name", avoided.nodes()),
+        notIn(PodTemplate.ZONE, avoided.zones()));
     pod.getMetadata()
         .getAnnotations()
         .put(

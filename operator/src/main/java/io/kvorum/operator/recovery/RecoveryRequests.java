@@ -78,7 +78,8 @@ public final class RecoveryRequests {
     if (recovery != null && isOf(recovery, request)) {
       return RecoveryRules.failure(s, recovery)
           .map(why -> failed(request, why))
-          .orElseGet(() -> running(request, activity(recovery)));
+          .orElseGet(
+              () -> running(request, advice(s, recovery).orElseGet(() -> activity(recovery))));
     }
     if (last != null && isOf(last, request)) {
       return followGrowth(s, request, last);
@@ -352,8 +353,17 @@ public final class RecoveryRequests {
     return s.listKnown() && s.nextSerial() <= s.naming().serial(name).orElse(0);
   }
 
+  /// The [#obstacle] and the way out, for both the cluster's and the operation's status.
+  public static Optional<String> advice(Situation s, RecoveryRecord recovery) {
+    return obstacle(s, recovery)
+        .map(why ->
+            why
+                + "; fix that, or delete the StoreOperation"
+                + (recovery.copiesInPlace() ? "" : " to get the old members back"));
+  }
+
   /// Why a recovery in progress needs the user.
-  public static Optional<String> obstacle(Situation s, RecoveryRecord recovery) {
+  static Optional<String> obstacle(Situation s, RecoveryRecord recovery) {
     ObservedMember survivor = s.member(recovery.survivor());
     ObservedMember candidate = s.observed().recovery().candidate();
     return switch (recovery.stage()) {

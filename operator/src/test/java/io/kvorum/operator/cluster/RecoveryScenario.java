@@ -199,6 +199,8 @@ final class RecoveryScenario {
     faults.runFor(Duration.ofMinutes(1));
     assertThat(world.silentVoters()).as("a repair is delayed").isZero();
     assertThat(world.unfinishedRequests()).hasSize(1);
+    assertThat(Objects.requireNonNull(kubernetes.requests.get(request)).progress().message())
+        .endsWith("fix that, or delete the StoreOperation");
 
     faults.heal("a loss beside a restore", 4, this::loseMember);
     requireFailure(request, Reason.RECOVERY_BLOCKED);

@@ -14,6 +14,8 @@ import io.kvorum.operator.objects.PodPolicy;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// A Job's Pod starts from the members' settings.
@@ -117,6 +119,42 @@ final class JobPodTest {
     assertThat(Serialization.asJson(pod.getSpec()))
         .contains("RESULT_FILE")
         .doesNotContain("ETCDCTL");
+  }
+
+  /// A volume that a Job binds on another node would keep its member from starting.
+  @Test
+  void job_needsTheNodeLabels_byWhichMembersMustSpread() {
+    String spread =
+        """
+        topologySpreadConstraints: [
+          {topologyKey: zone, maxSkew: 1, whenUnsatisfiable: DoNotSchedule},
+          {topologyKey: rack, maxSkew: 1, whenUnsatisfiable: ScheduleAnyway}],
+        """;
+    String pools =
+        """
+        affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [
+          {matchExpressions: [{key: a, operator: Exists}]}, {matchExpressions: [{key: b, operator: DoesNotExist}]}]}}}
+        """;
+    assertThat(pod("", "").getSpec().getAffinity()).isNull();
+    assertThat(nodeTerms(spread)).containsExactly("zone Exists");
+    assertThat(nodeTerms(spread + pools))
+        .containsExactly("a Exists, zone Exists", "b DoesNotExist, zone Exists");
+  }
+
+  private static Stream<String> nodeTerms(String members) {
+    PodSpec pod = pod("podTemplate: {spec: {" + members + "}}", "").getSpec();
+    assertThat(pod.getTopologySpreadConstraints()).isEmpty();
+    assertThat(pod.getAffinity()).isNotNull();
+    return pod
+        .getAffinity()
+        .getNodeAffinity()
+        .getRequiredDuringSchedulingIgnoredDuringExecution()
+        .getNodeSelectorTerms()
+        .stream()
+        .map(term ->
+            term.getMatchExpressions().stream()
+                .map(each -> each.getKey() + " " + each.getOperator())
+                .collect(Collectors.joining(", ")));
   }
 
   @Test

@@ -35,14 +35,8 @@ public record Stall(Reason reason, String why, Optional<ObservedMember> member) 
     }
     RecoveryRecord recovery = s.origin().recovery();
     if (recovery != null) {
-      return RecoveryRequests.obstacle(s, recovery)
-          .map(why ->
-              new Stall(
-                  Reason.RECOVERY_BLOCKED,
-                  why
-                      + "; fix that, or delete the StoreOperation"
-                      + (recovery.copiesInPlace() ? "" : " to get the old members back"),
-                  Optional.empty()));
+      return RecoveryRequests.advice(s, recovery)
+          .map(why -> new Stall(Reason.RECOVERY_BLOCKED, why, Optional.empty()));
     }
     return s.hibernates()
         ? Optional.empty()
