@@ -133,7 +133,7 @@ export function Changes({ store }: { store: Store }) {
                       isOpen && (
                         <tr key="open" class="chosen">
                           <td colSpan={4} class="wrap">
-                            <Difference name={each.key} before={each.revision - 1} after={each.revision} />
+                            {/* The buttons come first, so that they stay in place when the values arrive. */}
                             <div class="tools">
                               <a href={link({ view: "keys", key: each.key })}>{words.openKey}</a>
                               <a href={link({ view: "keys", key: each.key, at: String(each.revision - 1) })}>
@@ -153,6 +153,7 @@ export function Changes({ store }: { store: Store }) {
                                 </button>
                               )}
                             </div>
+                            <Difference name={each.key} before={each.revision - 1} after={each.revision} />
                           </td>
                         </tr>
                       ),

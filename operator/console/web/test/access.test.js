@@ -73,7 +73,16 @@ for (const [product, program] of [
       assert.doesNotMatch(await page.locator("main").innerText(), /teams\/b/);
       assert.equal(await page.getByText("etcd does not record when").count(), program ? 1 : 0);
       await page.inspect("restricted-" + product);
+      // A button that moved when the values arrive would lose a click.
+      let release;
+      const released = new Promise((resolve) => (release = resolve));
+      await page.route("**/api/key", (route) => released.then(() => route.continue()));
       await page.press("/teams/a/own/note");
+      const undo = page.getByRole("button", { name: "Undo this change" });
+      const place = await undo.boundingBox();
+      release();
+      await page.see("second", ".cm-content");
+      assert.deepEqual(await undo.boundingBox(), place);
       await page.press("Undo this change");
       await page.press("Undo");
       await page.see("1 done");
