@@ -65,7 +65,7 @@ final class ApiComponents {
             backend,
             raft,
             local.ids,
-            peers.network.leaderClient(),
+            peers.network.peerClient(),
             peers.departure,
             ApiComponents::unixSeconds);
     space =
@@ -160,7 +160,7 @@ final class ApiComponents {
     return new LoginForwarding(
         () -> local.raft.leaderId() == 0 ? peers.leaderForLeases() != 0 : local.drainsClients(),
         (user, digest) ->
-            peers.network.leaderClient().proposeLogin(peers.leaderForLeases(), user, digest));
+            peers.network.peerClient().proposeLogin(peers.leaderForLeases(), user, digest));
   }
 
   private static long unixNanos() {

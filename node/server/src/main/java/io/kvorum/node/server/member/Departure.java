@@ -5,7 +5,7 @@ import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.server.api.Departures;
 import io.kvorum.node.server.api.OpenStreams;
 import io.kvorum.node.server.api.standby.StandbyService;
-import io.kvorum.node.server.cluster.peer.LeaderClient;
+import io.kvorum.node.server.cluster.peer.PeerClient;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.listener.ClientListeners;
 import io.kvorum.node.server.pipeline.LatestView;
@@ -51,7 +51,7 @@ final class Departure implements Departures {
       RaftStage raftStage,
       RaftStatus raft,
       LatestView views,
-      LeaderClient peers,
+      PeerClient peers,
       OpenStreams streams) {}
 
   Departure(MemberConfig config, Parts parts, ClientListeners listeners) {

@@ -137,7 +137,7 @@ final class MemberComponents {
         Math.clamp(config.timing().watchProgressInterval().toMillis() / 10, 10, 10_000);
     Timers.every(loop, progressMillis, TimeUnit.MILLISECONDS, local.hub::notifyProgress);
     var archive =
-        new ArchiveDriver(local.raft, storage.views, local.backend, peers.network.leaderClient());
+        new ArchiveDriver(local.raft, storage.views, local.backend, peers.network.peerClient());
     Timers.every(
         loop,
         1,

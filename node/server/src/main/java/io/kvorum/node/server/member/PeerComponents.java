@@ -66,7 +66,7 @@ final class PeerComponents {
         new Departure(
             config,
             new Departure.Parts(
-                local.raftStage, local.raft, storage.views, network.leaderClient(), local.streams),
+                local.raftStage, local.raft, storage.views, network.peerClient(), local.streams),
             listeners);
     snapshotFetch =
         new SnapshotFetch(
@@ -85,13 +85,13 @@ final class PeerComponents {
             storage.views,
             local.backend,
             hashes,
-            network.leaderClient(),
+            network.peerClient(),
             config.comparisons(),
             local.raftStage.loop(),
             failed);
     leaderSearch =
         new LeaderSearch(
-            network.leaderClient()::confirmLeader,
+            network.peerClient()::confirmLeader,
             () -> local.raftStage.post(Replica::quorumConfirmed),
             local.streams::endLeaderless);
     leases =
@@ -101,7 +101,7 @@ final class PeerComponents {
             local.backend.counters(),
             local.lessor,
             local.raftStage,
-            network.leaderClient(),
+            network.peerClient(),
             this::leaderForLeases,
             config.timing().requestTimeoutMillis());
   }

@@ -34,10 +34,10 @@ public final class PeerNetwork {
   private final RaftStatus raft;
   private final PeerChannels channels;
   private final PeerTransport transport;
-  private final LeaderClient leaderClient;
+  private final PeerClient peerClient;
 
   /// Has connections of its own, so that no lease renewal waits behind a page of tokens.
-  final LeaderClient tokenClient;
+  final PeerClient tokenClient;
 
   private final Hooks hooks;
   private final Supplier<QuorumProbe> newProbe;
@@ -77,9 +77,9 @@ public final class PeerNetwork {
         new PeerTransport(
             self, raftStage, channels, counters, disks, hooks.onRemoved(), hooks.snapshotReaders());
     tokenClient =
-        new LeaderClient(raftStage, transport, channels, config.timing().requestTimeoutMillis());
-    leaderClient =
-        new LeaderClient(raftStage, transport, channels, config.timing().requestTimeoutMillis());
+        new PeerClient(raftStage, transport, channels, config.timing().requestTimeoutMillis());
+    peerClient =
+        new PeerClient(raftStage, transport, channels, config.timing().requestTimeoutMillis());
   }
 
   /// Begins or ends a [QuorumProbe].
@@ -96,8 +96,8 @@ public final class PeerNetwork {
     return transport;
   }
 
-  public LeaderClient leaderClient() {
-    return leaderClient;
+  public PeerClient peerClient() {
+    return peerClient;
   }
 
   /// Starts the peer service and connects to the known members.
@@ -154,7 +154,7 @@ public final class PeerNetwork {
     if (service != null) {
       service.closeUnadmittedStreams();
     }
-    leaderClient.follow(leader);
+    peerClient.follow(leader);
   }
 
   /// Sends the messages that the replica has queued. Runs on the Raft loop.
@@ -178,7 +178,7 @@ public final class PeerNetwork {
         .loop()
         .execute(() -> {
           transport.close();
-          leaderClient.close();
+          peerClient.close();
           tokenClient.close();
         });
     port.stopListening();

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 public final class TokenPoll {
   private final RaftStatus raft;
   private final LatestView views;
-  private final LeaderClient peers;
+  private final PeerClient peers;
   private final TokenTable table;
   private final Map<MemberId, Long> cursors = new ConcurrentHashMap<>();
 

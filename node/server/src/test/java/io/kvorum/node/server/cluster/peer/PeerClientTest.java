@@ -27,7 +27,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /// What a follower tells its client about a call that it has passed on to the leader.
-final class LeaderClientTest {
+final class PeerClientTest {
 
   private static final int PORT = 2380;
   private static final long TIMEOUT_MILLIS = 120_000;
@@ -73,7 +73,7 @@ final class LeaderClientTest {
             new DiskBudget(FOLLOWER),
             () -> {},
             _ -> false);
-    var client = new LeaderClient(stage, transport, channels, TIMEOUT_MILLIS);
+    var client = new PeerClient(stage, transport, channels, TIMEOUT_MILLIS);
     var leader = new Sender(PeerHeaders.PROTOCOL, 1, LEADER, FOLLOWER, List.of(url));
     loop.execute(() -> transport.onStreamOpened(leader));
     try {

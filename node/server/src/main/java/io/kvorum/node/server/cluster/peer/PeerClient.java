@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Makes unary calls to other members, mostly to the leader on behalf of clients. They do not share
 /// connections with Raft messages.
-public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHashes, PeerClocks {
+public final class PeerClient implements LeaderCalls, PromotionCalls, PeerHashes, PeerClocks {
 
   /// Short, so that no connection is deep in TCP's backoff when a partition ends.
   private static final long POLL_SECONDS = 2;
@@ -75,7 +75,7 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
 
   private record Line(List<URI> urls, ManagedChannel channel) {}
 
-  LeaderClient(
+  PeerClient(
       RaftStage raftStage, PeerTransport transport, PeerChannels channels, long timeoutMillis) {
     this.raftStage = raftStage;
     this.transport = transport;
@@ -100,7 +100,7 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
   @Override
   public CompletableFuture<TimeToLive> timeToLive(long leaderId, long leaseId) {
     var request = TimeToLiveRequest.newBuilder().setId(leaseId).build();
-    return repeatable(leaderId, stub -> stub.timeToLive(request), LeaderClient::timeToLive);
+    return repeatable(leaderId, stub -> stub.timeToLive(request), PeerClient::timeToLive);
   }
 
   private static TimeToLive timeToLive(TimeToLiveReply reply) {
