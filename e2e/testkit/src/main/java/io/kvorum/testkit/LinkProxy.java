@@ -24,6 +24,7 @@ public final class LinkProxy implements AutoCloseable {
 
   private final ServerSocket listener = new ServerSocket();
   private final Supplier<InetSocketAddress> target;
+  private final Thread acceptor;
   private final LinkCondition there;
   private final LinkCondition back;
   private final Supplier<OutputStream> copies;
@@ -56,7 +57,7 @@ public final class LinkProxy implements AutoCloseable {
     this.back = back;
     listener.setReuseAddress(true);
     listener.bind(address, /* backlog= */ 1_024);
-    Thread.ofVirtual().start(this::accept);
+    acceptor = Thread.ofVirtual().start(this::accept);
   }
 
   /// A relay on a free port of the target's host. It loses nothing.
@@ -217,9 +218,14 @@ public final class LinkProxy implements AutoCloseable {
   public void close() {
     try {
       listener.close();
-      reset();
+      // The address is free only once that thread has left its call.
+      acceptor.join();
     } catch (IOException e) {
       throw new UncheckedIOException("cannot close " + listener, e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } finally {
+      reset();
     }
   }
 }

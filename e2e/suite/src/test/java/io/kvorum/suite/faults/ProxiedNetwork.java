@@ -32,7 +32,6 @@ public final class ProxiedNetwork implements AutoCloseable {
   private final Map<String, List<String>> hosts = new TreeMap<>();
   private final Map<Pair, LinkCondition> ways = new HashMap<>();
   private final Map<Pair, LinkProxy> wires = new HashMap<>();
-  private final List<LinkProxy> deadEnds = new ArrayList<>();
 
   /// @param directory where hosts files may be
   ProxiedNetwork(Path directory) {
@@ -62,21 +61,6 @@ public final class ProxiedNetwork implements AutoCloseable {
       connect(other.getKey(), member, address);
     }
     addresses.put(member, address);
-    writeHosts();
-  }
-
-  /// From now on the others find the member at another address. At the former one bytes vanish, as
-  /// those for a Pod that is gone.
-  void move(MemberProcess member) throws IOException {
-    String name = member.name();
-    for (String other : others(name)) {
-      LinkProxy former = Objects.requireNonNull(wires.get(new Pair(other, name)));
-      former.swallow();
-      deadEnds.add(former);
-      Objects.requireNonNull(hosts.get(other))
-          .removeIf(line -> line.endsWith(" " + hostNames.apply(name)));
-      connect(other, name, member.address());
-    }
     writeHosts();
   }
 
@@ -158,6 +142,5 @@ public final class ProxiedNetwork implements AutoCloseable {
   public void close() {
     heal();
     wires.values().forEach(LinkProxy::close);
-    deadEnds.forEach(LinkProxy::close);
   }
 }

@@ -296,8 +296,8 @@ final class Node {
     }
 
     @Override
-    public void announceBootstrap(long clusterId) {
-      port.announceBootstrap(clusterId);
+    public void announceBootstrap(long clusterId, long memberId) {
+      port.announceBootstrap(clusterId, memberId);
     }
 
     @Override

@@ -1,15 +1,20 @@
 package io.kvorum.node.server;
 
 import com.google.protobuf.ByteString;
+import io.grpc.stub.StreamObserver;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrantRequest;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
+import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
+import io.kvorum.node.proto.etcd.LeaseKeepAliveResponse;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.PutResponse;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.testkit.Await;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /// The calls that tests make again and again.
 final class Calls {
@@ -47,6 +52,31 @@ final class Calls {
           return kv.put(put.build()).hasHeader();
         });
     return put.getLease();
+  }
+
+  static long keepAliveOnce(LocalCluster.Node node, long id) throws Exception {
+    var ttl = new CompletableFuture<Long>();
+    var requests =
+        node.leaseStream()
+            .leaseKeepAlive(
+                new StreamObserver<LeaseKeepAliveResponse>() {
+                  @Override
+                  public void onNext(LeaseKeepAliveResponse response) {
+                    ttl.complete(response.getTTL());
+                  }
+
+                  @Override
+                  public void onError(Throwable failure) {
+                    ttl.completeExceptionally(failure);
+                  }
+
+                  @Override
+                  public void onCompleted() {}
+                });
+    requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(id).build());
+    long seconds = ttl.get(2, TimeUnit.MINUTES);
+    requests.onCompleted();
+    return seconds;
   }
 
   static long delete(LocalCluster.Node node, String key) {

@@ -3,22 +3,18 @@ package io.kvorum.node.server;
 import static io.kvorum.node.server.Calls.bytes;
 import static io.kvorum.node.server.Calls.errorOf;
 import static io.kvorum.node.server.Calls.get;
+import static io.kvorum.node.server.Calls.keepAliveOnce;
 import static io.kvorum.node.server.Calls.putUntilDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grpc.stub.StreamObserver;
 import io.kvorum.node.proto.etcd.LeaseGrantRequest;
 import io.kvorum.node.proto.etcd.LeaseGrantResponse;
-import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
-import io.kvorum.node.proto.etcd.LeaseKeepAliveResponse;
 import io.kvorum.node.proto.etcd.LeaseLeasesRequest;
 import io.kvorum.node.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.node.proto.etcd.LeaseTimeToLiveRequest;
 import io.kvorum.node.proto.etcd.LeaseTimeToLiveResponse;
 import io.kvorum.testkit.Await;
 import java.nio.file.Path;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,31 +32,6 @@ class LeaseTest {
   private static LeaseTimeToLiveResponse timeToLive(LocalCluster.Node node, long id) {
     return node.lease()
         .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(true).build());
-  }
-
-  private static long keepAliveOnce(LocalCluster.Node node, long id) throws Exception {
-    var ttl = new CompletableFuture<Long>();
-    var requests =
-        node.leaseStream()
-            .leaseKeepAlive(
-                new StreamObserver<LeaseKeepAliveResponse>() {
-                  @Override
-                  public void onNext(LeaseKeepAliveResponse response) {
-                    ttl.complete(response.getTTL());
-                  }
-
-                  @Override
-                  public void onError(Throwable failure) {
-                    ttl.completeExceptionally(failure);
-                  }
-
-                  @Override
-                  public void onCompleted() {}
-                });
-    requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(id).build());
-    long seconds = ttl.get(2, TimeUnit.MINUTES);
-    requests.onCompleted();
-    return seconds;
   }
 
   @Test

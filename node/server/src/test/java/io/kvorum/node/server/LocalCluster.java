@@ -78,6 +78,7 @@ public final class LocalCluster implements AutoCloseable {
       new NodeConfig.Limits(0, 1_572_864, 128, 1, true, 5_000, new Retention.Everything(), 0);
 
   private int electionTicks = 10;
+  private boolean hasDeadPeerUrls;
   private Duration requestTimeout = Duration.ofMillis(5_400);
   private NodeConfig.Comparisons comparisons =
       new NodeConfig.Comparisons(false, true, Duration.ZERO);
@@ -133,6 +134,12 @@ public final class LocalCluster implements AutoCloseable {
 
   LocalCluster withAuth(AuthSettings changed) {
     auth = changed;
+    return this;
+  }
+
+  /// Gives each member a second peer URL, which comes first and at which nothing listens.
+  LocalCluster withDeadPeerUrls() {
+    hasDeadPeerUrls = true;
     return this;
   }
 
@@ -206,12 +213,16 @@ public final class LocalCluster implements AutoCloseable {
       return "http://" + address + ":" + PEER_PORT;
     }
 
+    List<String> peerUrls() {
+      return hasDeadPeerUrls ? List.of("http://" + address + ":1", peerUrl()) : List.of(peerUrl());
+    }
+
     public String endpoint() {
       return address + ":" + CLIENT_PORT;
     }
 
     private NamedMember named() {
-      return new NamedMember(id, name, List.of(peerUrl()), false);
+      return new NamedMember(id, name, peerUrls(), false);
     }
 
     void bootstrap() {
@@ -269,7 +280,7 @@ public final class LocalCluster implements AutoCloseable {
           new MemberConfig.Peers(
               List.of(new InetSocketAddress(address, PEER_PORT)),
               false,
-              List.of(URI.create(peerUrl())),
+              peerUrls().stream().map(URI::create).toList(),
               true,
               false,
               Optional.empty()),

@@ -109,7 +109,7 @@ public final class HostNameResolver extends NameResolver {
 
   /// Returns `host:port`. A name that [URI] rejects, such as `etcd_1` or `etcd.1`, gets no port:
   /// gRPC would treat the port as part of the name, and no certificate would match.
-  static String authority(InetSocketAddress host) {
+  public static String authority(InetSocketAddress host) {
     String name = host.getHostString();
     if (name.indexOf(':') >= 0) {
       return (name.startsWith("[") ? name : "[" + name + "]") + ":" + host.getPort();

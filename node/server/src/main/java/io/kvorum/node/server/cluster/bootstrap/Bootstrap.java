@@ -72,7 +72,7 @@ public final class Bootstrap {
   /// Access to the other members before this one runs.
   public interface Peers {
     /// Starts telling callers that this member is bootstrapping this cluster and has no data.
-    void announceBootstrap(long clusterId);
+    void announceBootstrap(long clusterId, long memberId);
 
     /// Asks a member to describe the cluster, trying each of its URLs once.
     Answer ask(List<URI> peerUrls, long deadlineMillis);
@@ -230,7 +230,7 @@ public final class Bootstrap {
     cluster.requireAdvertised(config.name(), config.cluster().advertisePeerUrls(), comparison);
     long clusterId = cluster.clusterId();
     long memberId = cluster.memberId(config.name());
-    peers.announceBootstrap(clusterId);
+    peers.announceBootstrap(clusterId, memberId);
     awaitInitialMembers(cluster, clusterId, memberId);
     return new Decision(
         new MemberConfig.Identity(clusterId, memberId, config.name()),

@@ -39,6 +39,7 @@ final class ClusterInquiry {
   private static final Duration PAUSE = Duration.ofMillis(200);
 
   private final Bootstrap.Peers peers;
+  private final InitialCluster cluster;
   private final Map<String, List<Url>> others;
   private final Purpose purpose;
 
@@ -82,6 +83,7 @@ final class ClusterInquiry {
 
   ClusterInquiry(Bootstrap.Peers peers, InitialCluster cluster, String self, Purpose purpose) {
     this.peers = peers;
+    this.cluster = cluster;
     this.others = new TreeMap<>(cluster.members());
     this.others.remove(self);
     this.purpose = purpose;
@@ -105,7 +107,7 @@ final class ClusterInquiry {
   private void ask(String name, List<URI> urls) {
     long attemptMillis = FIRST_ATTEMPT_MILLIS;
     while (!over) {
-      Answer answer = peers.ask(urls, attemptMillis);
+      Answer answer = fromAddressee(name, peers.ask(urls, attemptMillis));
       boolean getsMoreTime =
           purpose instanceof Purpose.Join
               && answer instanceof Answer.Silent silent
@@ -119,6 +121,20 @@ final class ClusterInquiry {
       attemptMillis = Math.max(attemptMillis, Math.min(2 * attemptMillis, most));
       LockSupport.parkNanos(PAUSE.toNanos());
     }
+  }
+
+  /// A stale name may lead to another initial member, or to this one. That says nothing about the
+  /// member that was asked, which may know that this one has run before.
+  private Answer fromAddressee(String name, Answer answer) {
+    if (answer instanceof Answer.Bootstrapping(_, long memberId)) {
+      for (String other : cluster.members().keySet()) {
+        if (!other.equals(name) && cluster.memberId(other) == memberId) {
+          return new Answer.Silent(
+              List.of("the address of " + name + " leads to " + other), false, false);
+        }
+      }
+    }
+    return answer;
   }
 
   private void listen(Timeouts timeouts) throws InterruptedException {
@@ -167,8 +183,12 @@ final class ClusterInquiry {
 
   private boolean majorityBootstraps() {
     return purpose instanceof Purpose.NewCluster(long clusterId)
-        && 1 + latest.values().stream().filter(new Answer.Bootstrapping(clusterId)::equals).count()
+        && 1 + latest.values().stream().filter(answer -> bootstraps(answer, clusterId)).count()
             > (others.size() + 1) / 2;
+  }
+
+  private static boolean bootstraps(Answer answer, long clusterId) {
+    return answer instanceof Answer.Bootstrapping other && other.clusterId() == clusterId;
   }
 
   private Findings findings() {

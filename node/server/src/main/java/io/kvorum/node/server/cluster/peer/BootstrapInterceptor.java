@@ -5,14 +5,15 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import io.kvorum.node.server.cluster.peer.ClusterProbe.Answer.Bootstrapping;
 
 /// Rejects all peer calls while the member bootstraps a new cluster, and tells the caller so. The
 /// member has no data yet.
 final class BootstrapInterceptor implements ServerInterceptor {
-  private final long clusterId;
+  private final Bootstrapping member;
 
-  BootstrapInterceptor(long clusterId) {
-    this.clusterId = clusterId;
+  BootstrapInterceptor(Bootstrapping member) {
+    this.member = member;
   }
 
   @Override
@@ -24,7 +25,7 @@ final class BootstrapInterceptor implements ServerInterceptor {
     } else {
       call.close(
           Status.UNAVAILABLE.withDescription("this member is still bootstrapping its cluster"),
-          PeerHeaders.bootstrapping(clusterId));
+          PeerHeaders.bootstrapping(member));
     }
     return new ServerCall.Listener<>() {};
   }

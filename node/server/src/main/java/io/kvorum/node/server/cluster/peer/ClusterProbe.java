@@ -8,7 +8,8 @@ import java.util.Optional;
 /// Asks running members to describe the cluster. A joining member checks its configuration against
 /// the answer before it writes anything.
 public interface ClusterProbe {
-  /// Asks each URL once, in turn, until one answers or the deadline passes. Blocks.
+  /// Asks each address of each URL once, in turn, until a member answers or the deadline passes. A
+  /// cluster that does not list the URL counts only if nobody else answers. Blocks.
   Answer ask(List<URI> peerUrls, Optional<PeerTls> tls, long deadlineMillis);
 
   /// The result of a probe.
@@ -16,8 +17,8 @@ public interface ClusterProbe {
     /// The first member that answered.
     record Known(URI from, DescribedCluster view) implements Answer {}
 
-    /// The member has no data and is about to bootstrap this cluster.
-    record Bootstrapping(long clusterId) implements Answer {}
+    /// This member has no data and is about to bootstrap this cluster.
+    record Bootstrapping(long clusterId, long memberId) implements Answer {}
 
     /// No member answered. That proves nothing unless the connections were refused.
     ///

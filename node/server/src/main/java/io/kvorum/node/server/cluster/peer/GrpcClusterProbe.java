@@ -16,8 +16,9 @@ import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /// A [ClusterProbe] that calls the peer port. A CPU limit stretches its deadline.
 public final class GrpcClusterProbe implements ClusterProbe {
@@ -34,49 +35,84 @@ public final class GrpcClusterProbe implements ClusterProbe {
             1, Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
     try {
       var channels = new PeerChannels(loops, Runnable::run, tls);
+      Answer stranger = null;
       boolean nobodyListens = true;
       boolean timedOut = false;
       int left = peerUrls.size();
       for (URI url : peerUrls) {
         long share = (deadline - System.nanoTime()) / left--;
-        switch (askOne(channels, url, share)) {
-          case Attempt.Answered(Answer answer) -> {
-            return answer;
-          }
-          case Attempt.Failed(Status why, boolean rejected) -> {
-            attempts.add(url + ": " + why);
-            nobodyListens &= rejected;
-            timedOut |= why.getCode() == Status.Code.DEADLINE_EXCEEDED;
+        for (Attempt attempt : askAll(channels, url, share)) {
+          switch (attempt) {
+            case Attempt.Answered(Answer answer) when isFromStranger(answer) -> stranger = answer;
+            case Attempt.Answered(Answer answer) -> {
+              return answer;
+            }
+            case Attempt.Failed(Status why, boolean rejected) -> {
+              attempts.add(url + ": " + why);
+              nobodyListens &= rejected;
+              timedOut |= why.getCode() == Status.Code.DEADLINE_EXCEEDED;
+            }
           }
         }
       }
-      return new Answer.Silent(attempts, nobodyListens, timedOut);
+      return stranger != null ? stranger : new Answer.Silent(attempts, nobodyListens, timedOut);
     } finally {
       var _ = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
   }
 
-  /// The result for one URL.
+  /// Whether the cluster that answered has no member with the URL that was dialled. That is no
+  /// proof, because a URL can be spelled in several ways.
+  private static boolean isFromStranger(Answer answer) {
+    return answer instanceof Answer.Known(URI from, DescribedCluster view)
+        && view.members().stream().noneMatch(member -> member.peerUrls().contains(from.toString()));
+  }
+
+  /// The result for one address.
   private sealed interface Attempt {
     record Answered(Answer answer) implements Attempt {}
 
     record Failed(Status why, boolean rejected) implements Attempt {}
   }
 
-  private static Attempt askOne(PeerChannels channels, URI url, long nanos) {
-    ManagedChannel channel = channels.open(url);
+  /// Asks the URL's addresses in turn, until one answers that is no stranger.
+  private static List<Attempt> askAll(PeerChannels channels, URI url, long nanos) {
+    long deadline = System.nanoTime() + nanos;
+    List<PeerAddress> addresses;
+    try {
+      addresses = PeerAddress.lookUp(url).orTimeout(nanos, TimeUnit.NANOSECONDS).join();
+    } catch (CompletionException failure) {
+      Status why =
+          failure.getCause() instanceof TimeoutException
+              ? Status.DEADLINE_EXCEEDED.withDescription("DNS does not answer")
+              : Status.UNAVAILABLE.withDescription(failure.getCause().getMessage());
+      return List.of(new Attempt.Failed(why, false));
+    }
+    var attempts = new ArrayList<Attempt>();
+    for (PeerAddress address : addresses) {
+      long share = (deadline - System.nanoTime()) / (addresses.size() - attempts.size());
+      attempts.add(askOne(channels, address, share));
+      if (attempts.getLast() instanceof Attempt.Answered(Answer answer)
+          && !isFromStranger(answer)) {
+        break;
+      }
+    }
+    return attempts;
+  }
+
+  private static Attempt askOne(PeerChannels channels, PeerAddress address, long nanos) {
+    ManagedChannel channel = channels.open(address);
     try {
       var description =
           PeerGrpc.newBlockingStub(channel)
               .withDeadlineAfter(nanos, TimeUnit.NANOSECONDS)
               .describe(DescribeRequest.getDefaultInstance());
-      return new Attempt.Answered(new Answer.Known(url, ClusterDescriptionCodec.view(description)));
+      return new Attempt.Answered(
+          new Answer.Known(address.url(), ClusterDescriptionCodec.view(description)));
     } catch (StatusRuntimeException failed) {
-      OptionalLong bootstrapping = PeerHeaders.readBootstrapping(failed.getTrailers());
-      if (bootstrapping.isPresent()) {
-        return new Attempt.Answered(new Answer.Bootstrapping(bootstrapping.getAsLong()));
-      }
-      return new Attempt.Failed(failed.getStatus(), rejected(failed));
+      return PeerHeaders.readBootstrapping(failed.getTrailers())
+          .<Attempt>map(Attempt.Answered::new)
+          .orElseGet(() -> new Attempt.Failed(failed.getStatus(), rejected(failed)));
     } finally {
       close(channel);
     }

@@ -1,10 +1,11 @@
 package io.kvorum.node.server.cluster.peer;
 
+import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NegotiationType;
 import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.node.config.Endpoint;
-import io.kvorum.node.net.dns.Hosts;
+import io.kvorum.node.net.dns.HostNameResolver;
 import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.transport.tls.PeerTls;
 import io.kvorum.node.transport.tls.ReloadingSslContext;
@@ -14,12 +15,14 @@ import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.channel.unix.IntegerUnixChannelOption;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
-/// Opens connections to other members.
+/// The settings of all connections to other members.
 final class PeerChannels {
   /// A connection attempt that takes longer is retried.
   private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
@@ -44,11 +47,19 @@ final class PeerChannels {
     this.tls = tls;
   }
 
-  /// A channel that connects when it is first used.
-  ManagedChannel open(URI url) {
+  /// A channel to this IP address, which connects when it is first used. The certificate there must
+  /// be valid for the URL's host.
+  ManagedChannel open(PeerAddress address, ClientInterceptor... interceptors) {
+    URI url = address.url();
     Endpoint member = Endpoint.parse(url.getRawAuthority());
+    // Without its host name, which gRPC rejects if it has an underscore.
+    InetAddress ip = InetAddress.ofLiteral(address.ip().getHostAddress());
     NettyChannelBuilder builder =
-        NettyChannelBuilder.forTarget(Hosts.target(member.host(), member.port()))
+        NettyChannelBuilder.forAddress(new InetSocketAddress(ip, member.port()))
+            .overrideAuthority(
+                HostNameResolver.authority(
+                    InetSocketAddress.createUnresolved(member.host(), member.port())))
+            .intercept(interceptors)
             .eventLoopGroup(loops)
             .channelType(Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class)
             .executor(callbacks)

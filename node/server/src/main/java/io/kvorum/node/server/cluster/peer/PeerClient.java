@@ -4,9 +4,8 @@ import com.google.common.util.concurrent.FutureCallback;
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
-import io.grpc.ManagedChannel;
-import io.grpc.StatusRuntimeException;
-import io.grpc.stub.MetadataUtils;
+import io.grpc.Channel;
+import io.grpc.Status;
 import io.kvorum.node.core.kv.auth.User;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Outcome;
@@ -32,17 +31,16 @@ import io.kvorum.node.server.cluster.corruption.PeerHashes;
 import io.kvorum.node.server.cluster.revisionclock.PeerClocks;
 import io.kvorum.node.server.pipeline.RaftStage;
 import io.kvorum.node.transport.rpc.ApiError;
-import java.net.URI;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /// Makes unary calls to other members, mostly to the leader on behalf of clients. They do not share
 /// connections with Raft messages.
@@ -53,11 +51,8 @@ public final class PeerClient implements LeaderCalls, PromotionCalls, PeerHashes
 
   private final RaftStage raftStage;
   private final PeerTransport transport;
-  private final PeerChannels channels;
+  private final PeerDialer.Purpose purpose;
   private final long timeoutMillis;
-
-  /// Confined to the Raft loop.
-  private final TreeMap<MemberId, Line> lines = new TreeMap<>();
 
   /// Calls in flight that can be retried on a new leader. Confined to the Raft loop.
   private final Set<Repeatable> repeatable = new LinkedHashSet<>();
@@ -73,13 +68,14 @@ public final class PeerClient implements LeaderCalls, PromotionCalls, PeerHashes
     }
   }
 
-  private record Line(List<URI> urls, ManagedChannel channel) {}
-
   PeerClient(
-      RaftStage raftStage, PeerTransport transport, PeerChannels channels, long timeoutMillis) {
+      RaftStage raftStage,
+      PeerTransport transport,
+      PeerDialer.Purpose purpose,
+      long timeoutMillis) {
     this.raftStage = raftStage;
     this.transport = transport;
-    this.channels = channels;
+    this.purpose = purpose;
     this.timeoutMillis = timeoutMillis;
   }
 
@@ -171,10 +167,7 @@ public final class PeerClient implements LeaderCalls, PromotionCalls, PeerHashes
   @Override
   public CompletableFuture<Long> unixMillisOf(MemberId member) {
     var request = ReadClockRequest.getDefaultInstance();
-    return call(
-        member.value(),
-        stub -> polled(member, stub.readClock(request)),
-        ClockReading::getUnixMillis);
+    return call(member.value(), stub -> stub.readClock(request), ClockReading::getUnixMillis);
   }
 
   /// Succeeds if the member leads. No lease has the ID 0, and only a quorum lets a leader say so.
@@ -191,22 +184,8 @@ public final class PeerClient implements LeaderCalls, PromotionCalls, PeerHashes
       MemberId member, Function<PeerGrpc.PeerFutureStub, ListenableFuture<R>> call) {
     return call(
         member.value(),
-        stub -> polled(member, call.apply(stub.withDeadlineAfter(POLL_SECONDS, TimeUnit.SECONDS))),
+        stub -> call.apply(stub.withDeadlineAfter(POLL_SECONDS, TimeUnit.SECONDS)),
         reply -> reply);
-  }
-
-  /// Drops the channel after a failure. Polls of a member that is down would drive it into a long
-  /// backoff, and if that member came back as the leader, lease renewals would fail meanwhile.
-  private <R> ListenableFuture<R> polled(MemberId member, ListenableFuture<R> reply) {
-    reply.addListener(
-        () -> {
-          Line line = reply.state() == Future.State.SUCCESS ? null : lines.remove(member);
-          if (line != null) {
-            line.channel().shutdown();
-          }
-        },
-        raftStage.loop());
-    return reply;
   }
 
   /// Cancels calls to any former leader, which may hang. Otherwise a lease that is renewed through
@@ -236,60 +215,41 @@ public final class PeerClient implements LeaderCalls, PromotionCalls, PeerHashes
   }
 
   private <R, V> CompletableFuture<V> call(
-      long leaderId,
+      long memberId,
       Function<PeerGrpc.PeerFutureStub, ListenableFuture<R>> call,
       Function<R, V> value) {
-    return call(leaderId, call, value, ApiError.NO_LEADER);
+    return call(memberId, call, value, ApiError.NO_LEADER);
   }
 
   /// @param unanswered the error if the call fails without an answer from the other member
   private <R, V> CompletableFuture<V> call(
-      long leaderId,
+      long memberId,
       Function<PeerGrpc.PeerFutureStub, ListenableFuture<R>> call,
       Function<R, V> value,
       ApiError unanswered) {
     var result = new CompletableFuture<V>();
-    raftStage
-        .loop()
-        .execute(() -> {
-          var leader = new MemberId(leaderId);
-          ManagedChannel channel = channelTo(leader);
-          if (channel == null) {
-            result.completeExceptionally(new CallFailedException(ApiError.NO_LEADER));
-            return;
-          }
+    Consumer<Channel> send =
+        channel -> {
           var stub =
               PeerGrpc.newFutureStub(channel)
-                  .withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS)
-                  .withInterceptors(
-                      MetadataUtils.newAttachHeadersInterceptor(transport.headersFor(leader)));
+                  .withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS);
           Futures.addCallback(
               call.apply(stub), new Finish<>(result, value, unanswered), raftStage.loop());
-        });
+        };
+    Runnable unsent =
+        () -> result.completeExceptionally(new CallFailedException(ApiError.NO_LEADER));
+    raftStage.loop().execute(() -> withChannel(new MemberId(memberId), send, unsent));
     return result;
   }
 
-  private @Nullable ManagedChannel channelTo(MemberId member) {
-    List<URI> urls = transport.urlsOf(member);
-    Line line = lines.get(member);
-    if (line != null && line.urls().equals(urls)) {
-      return line.channel();
-    }
-    if (line != null) {
-      line.channel().shutdown();
-      lines.remove(member);
-    }
-    if (urls.isEmpty()) {
-      return null;
-    }
-    ManagedChannel channel = channels.open(urls.getFirst());
-    lines.put(member, new Line(urls, channel));
-    return channel;
-  }
-
-  void close() {
-    lines.values().forEach(line -> line.channel().shutdownNow());
-    lines.clear();
+  private void withChannel(MemberId member, Consumer<Channel> send, Runnable unsent) {
+    transport
+        .dialerOf(member)
+        .ifPresentOrElse(
+            dialer ->
+                dialer.afterFirstSearch(
+                    () -> dialer.channel(purpose).ifPresentOrElse(send, unsent)),
+            unsent);
   }
 
   private record Finish<R, V>(
@@ -302,20 +262,15 @@ public final class PeerClient implements LeaderCalls, PromotionCalls, PeerHashes
 
     @Override
     public void onFailure(Throwable failure) {
-      result.completeExceptionally(new CallFailedException(error(failure)));
+      ApiError error = errorOf(Status.fromThrowable(failure)).orElse(unanswered);
+      result.completeExceptionally(new CallFailedException(error));
     }
+  }
 
-    /// Recognizes the leader's error by its text.
-    private ApiError error(Throwable failure) {
-      if (failure instanceof StatusRuntimeException status) {
-        String text = status.getStatus().getDescription();
-        for (ApiError error : ApiError.values()) {
-          if (error.text().equals(text)) {
-            return error;
-          }
-        }
-      }
-      return unanswered;
-    }
+  /// Recognizes the error that another member has answered, by its text.
+  static Optional<ApiError> errorOf(Status status) {
+    return Stream.of(ApiError.values())
+        .filter(error -> error.text().equals(status.getDescription()))
+        .findFirst();
   }
 }

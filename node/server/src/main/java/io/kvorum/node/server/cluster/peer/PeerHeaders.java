@@ -2,9 +2,10 @@ package io.kvorum.node.server.cluster.peer;
 
 import io.grpc.Metadata;
 import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.server.cluster.peer.ClusterProbe.Answer.Bootstrapping;
 import java.util.List;
 import java.util.Locale;
-import java.util.OptionalLong;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// The headers of calls between members: sender, receiver, cluster id and protocol version.
@@ -82,21 +83,25 @@ final class PeerHeaders {
     return trailers;
   }
 
-  static Metadata bootstrapping(long clusterId) {
+  static Metadata bootstrapping(Bootstrapping member) {
     var trailers = new Metadata();
-    trailers.put(BOOTSTRAPPING, Long.toHexString(clusterId));
+    trailers.put(BOOTSTRAPPING, Long.toHexString(member.clusterId()));
+    trailers.put(FROM, Long.toHexString(member.memberId()));
     return trailers;
   }
 
-  /// Returns the id of the cluster that the peer is bootstrapping, if the trailers have one.
-  static OptionalLong readBootstrapping(@Nullable Metadata trailers) {
-    String text = trailers == null ? null : trailers.get(BOOTSTRAPPING);
+  /// Returns which member is bootstrapping which cluster, if the trailers say so.
+  static Optional<Bootstrapping> readBootstrapping(@Nullable Metadata trailers) {
+    String cluster = trailers == null ? null : trailers.get(BOOTSTRAPPING);
+    String member = trailers == null ? null : trailers.get(FROM);
     try {
-      return text == null
-          ? OptionalLong.empty()
-          : OptionalLong.of(Long.parseUnsignedLong(text, 16));
+      return cluster == null || member == null
+          ? Optional.empty()
+          : Optional.of(
+              new Bootstrapping(
+                  Long.parseUnsignedLong(cluster, 16), Long.parseUnsignedLong(member, 16)));
     } catch (NumberFormatException malformed) {
-      return OptionalLong.empty();
+      return Optional.empty();
     }
   }
 

@@ -1,6 +1,5 @@
 package io.kvorum.node.server.cluster.peer;
 
-import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.kvorum.node.core.disk.DiskBudget.Disk;
@@ -14,7 +13,6 @@ import io.kvorum.node.transport.logging.RateLimitedLog;
 import io.netty.channel.EventLoop;
 import java.net.URI;
 import java.util.List;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,9 +31,7 @@ final class PeerLink {
   private final RateLimitedLog failures = new RateLimitedLog(LOG);
   private final MemberId peer;
   private final Owner owner;
-  private final PeerStream control;
-  private final PeerStream bulk;
-  private List<URI> urls;
+  private final PeerDialer dialer;
   private long openedNanos;
   private long lastReceivedNanos;
   private boolean announced;
@@ -72,60 +68,42 @@ final class PeerLink {
       MemberId peer,
       List<URI> urls,
       EventLoop loop,
-      Function<URI, ManagedChannel> channels,
+      PeerChannels channels,
       Supplier<Metadata> headers,
       Owner owner) {
     this.peer = peer;
-    this.urls = urls;
     this.owner = owner;
-    control =
-        new PeerStream(
-            loop, PeerStream.Bounds.CONTROL, urls, channels, headers, new LaneOwner(true));
-    bulk =
-        new PeerStream(loop, PeerStream.Bounds.BULK, urls, channels, headers, new LaneOwner(false));
+    dialer = new PeerDialer(urls, loop, channels, headers, new DialerOwner());
   }
 
-  /// Opens the streams that are not open yet.
-  void open() {
-    control.open();
-    bulk.open();
-  }
-
-  /// Reconnects without backoff. The peer has called this member, so it is reachable.
-  void reconnectNow() {
-    control.reconnectNow();
-    bulk.reconnectNow();
-  }
-
-  List<URI> urls() {
-    return urls;
-  }
-
-  void moveTo(List<URI> newUrls) {
-    urls = newUrls;
-    control.moveTo(newUrls);
-    bulk.moveTo(newUrls);
+  PeerDialer dialer() {
+    return dialer;
   }
 
   void send(PeerMessage message) {
-    lane(message).send(PeerCodec.write(message));
+    PeerStream stream = streamFor(message);
+    if (stream == null) {
+      owner.dropped(peer, 1);
+    } else {
+      stream.send(PeerCodec.write(message));
+    }
   }
 
-  private PeerStream lane(PeerMessage message) {
+  private @Nullable PeerStream streamFor(PeerMessage message) {
     return switch (message) {
       case PeerMessage.Consensus(Message consensus) ->
-          consensus instanceof Message.Append ? bulk : control;
+          consensus instanceof Message.Append ? dialer.bulk() : dialer.control();
       // These share their sequence numbers. The leader takes one that was overtaken for a
       // duplicate, and its callers would time out.
-      case PeerMessage.Forward _, PeerMessage.ForwardMembership _ -> bulk;
+      case PeerMessage.Forward _, PeerMessage.ForwardMembership _ -> dialer.bulk();
       case PeerMessage.NotProposed _, PeerMessage.ChangeRejected _, PeerMessage.SnapshotFailed _ ->
-          control;
+          dialer.control();
     };
   }
 
   void report(Report report, Disk disk) {
     reported = true;
-    control.sendSign(
+    sendSign(
         MessageBatch.newBuilder()
             .setHealth(PeerCodec.writeReport(report))
             .setDiskFreeBytes(disk.freeBytes())
@@ -133,9 +111,22 @@ final class PeerLink {
             .build());
   }
 
+  private void sendSign(MessageBatch sign) {
+    PeerStream control = dialer.control();
+    if (control != null) {
+      control.sendSign(sign);
+    }
+  }
+
   void flush() {
-    control.flush();
-    bulk.flush();
+    flush(dialer.control());
+    flush(dialer.bulk());
+  }
+
+  private static void flush(@Nullable PeerStream stream) {
+    if (stream != null) {
+      stream.flush();
+    }
   }
 
   /// Records that the peer sent something on one of its own streams.
@@ -162,50 +153,31 @@ final class PeerLink {
   /// Sends a keep-alive and reconnects if the peer is silent. Called every second.
   void watch(long nowNanos) {
     if (!reported) {
-      control.sendSign(MessageBatch.getDefaultInstance());
+      sendSign(MessageBatch.getDefaultInstance());
     }
     reported = false;
     if (announced
         && nowNanos - openedNanos > SILENCE_NANOS
         && nowNanos - lastReceivedNanos > SILENCE_NANOS) {
       LOG.warn("no message from member {} for 5 seconds", peer);
-      control.restart("silence");
-      bulk.restart("silence");
+      dialer.restart("silence");
     }
   }
 
   void close() {
-    control.close();
-    bulk.close();
     if (announced) {
       announced = false;
       owner.disconnected(peer);
     }
+    dialer.close();
   }
 
-  private void logOnce(Status status) {
-    String failure =
-        String.valueOf(
-            status.getCause() == null ? status.getDescription() : status.getCause().getMessage());
-    if (!failure.equals(loggedFailure)) {
-      loggedFailure = failure;
-      failures.warn("cannot reach member " + peer + ": " + failure);
-    }
-  }
-
-  /// Handles the events of one stream. The peer counts as connected only while both are open,
-  /// because messages on a closed stream are lost.
-  private final class LaneOwner implements PeerStream.Owner {
-    private final boolean logsFailures;
-
-    /// @param logsFailures whether to log failures; both streams see the same ones, so one logs
-    LaneOwner(boolean logsFailures) {
-      this.logsFailures = logsFailures;
-    }
-
+  /// The peer counts as connected only while both streams are open, because messages for a closed
+  /// stream are lost.
+  private final class DialerOwner implements PeerDialer.Owner {
     @Override
     public void opened() {
-      if (!announced && control.isOpen() && bulk.isOpen()) {
+      if (!announced && dialer.isConnected()) {
         openedNanos = System.nanoTime();
         announced = true;
         loggedFailure = "";
@@ -219,26 +191,11 @@ final class PeerLink {
     }
 
     @Override
-    public void broke(boolean wasOpen, Status status, @Nullable Rejection rejection) {
-      if (rejection == Rejection.REMOVED) {
-        owner.removalReportedBy(peer);
-      } else if (rejection != null && logsFailures) {
-        rejections
-            .atWarn()
-            .addKeyValue(
-                "error", rejection == Rejection.CLUSTER ? "cluster ID mismatch" : "rejected")
-            .log(
-                "member "
-                    + peer
-                    + " rejected this member's connection: "
-                    + status.getDescription());
-      } else if (logsFailures && !wasOpen) {
-        logOnce(status);
-      }
+    public void broke(String reason) {
       if (announced) {
         LOG.atWarn()
             .addKeyValue("peer-id", peer)
-            .addKeyValue("error", status.getDescription())
+            .addKeyValue("error", reason)
             .log("peer became inactive (message send to peer failed)");
         announced = false;
         owner.disconnected(peer);
@@ -246,9 +203,31 @@ final class PeerLink {
     }
 
     @Override
-    public void dropped(int envelopes, boolean open) {
+    public void rejected(PeerAddress address, Rejection rejection, Status status) {
+      if (rejection == Rejection.REMOVED) {
+        owner.removalReportedBy(peer);
+        return;
+      }
+      rejections
+          .atWarn()
+          .addKeyValue("error", rejection == Rejection.CLUSTER ? "cluster ID mismatch" : "rejected")
+          .log(
+              "a connection for member %s was rejected at %s, and will be tried again: %s"
+                  .formatted(peer, address, status.getDescription()));
+    }
+
+    @Override
+    public void failed(String reason) {
+      if (!reason.equals(loggedFailure)) {
+        loggedFailure = reason;
+        failures.warn("cannot reach member " + peer + ": " + reason);
+      }
+    }
+
+    @Override
+    public void dropped(int envelopes, boolean overflowed) {
       owner.dropped(peer, envelopes);
-      if (open) {
+      if (overflowed) {
         owner.unreachable(peer);
       }
     }

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.cluster.peer;
 
+import io.grpc.ManagedChannel;
 import io.grpc.ServerInterceptors;
 import io.kvorum.node.core.disk.DiskBudget;
 import io.kvorum.node.core.raft.MemberId;
@@ -10,6 +11,7 @@ import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.server.api.auth.TokenTable;
 import io.kvorum.node.server.api.lease.LeaseRequests;
 import io.kvorum.node.server.cluster.corruption.StateHashes;
+import io.kvorum.node.server.cluster.peer.PeerDialer.Purpose;
 import io.kvorum.node.server.cluster.peer.PeerTransport.Self;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.pipeline.LatestView;
@@ -27,16 +29,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Wires up everything between this member and its peers: the peer service, the links and the calls
-/// to the leader. All of it runs on the Raft loop.
+/// to other members. All of it runs on the Raft loop.
 public final class PeerNetwork {
   private final RaftStage raftStage;
   private final PeerPort port;
   private final RaftStatus raft;
-  private final PeerChannels channels;
   private final PeerTransport transport;
   private final PeerClient peerClient;
 
-  /// Has connections of its own, so that no lease renewal waits behind a page of tokens.
   final PeerClient tokenClient;
 
   private final Hooks hooks;
@@ -69,17 +69,16 @@ public final class PeerNetwork {
     MemberConfig.Identity identity = config.identity();
     List<String> urls = config.peers().advertiseUrls().stream().map(URI::toString).toList();
     var self = new Self(identity.clusterId(), new MemberId(identity.memberId()), urls);
-    channels = new PeerChannels(port.loops(), raftStage.loop(), config.peers().tls());
+    var channels = new PeerChannels(port.loops(), raftStage.loop(), config.peers().tls());
     var toClientPorts = new PeerChannels(port.loops(), raftStage.loop(), config.quorumProbeTls());
     newProbe =
         () -> new QuorumProbe(toClientPorts, raft, () -> raftStage.post(Replica::quorumConfirmed));
     transport =
         new PeerTransport(
             self, raftStage, channels, counters, disks, hooks.onRemoved(), hooks.snapshotReaders());
-    tokenClient =
-        new PeerClient(raftStage, transport, channels, config.timing().requestTimeoutMillis());
-    peerClient =
-        new PeerClient(raftStage, transport, channels, config.timing().requestTimeoutMillis());
+    long timeoutMillis = config.timing().requestTimeoutMillis();
+    tokenClient = new PeerClient(raftStage, transport, Purpose.TOKENS, timeoutMillis);
+    peerClient = new PeerClient(raftStage, transport, Purpose.CALLS, timeoutMillis);
   }
 
   /// Begins or ends a [QuorumProbe].
@@ -163,24 +162,13 @@ public final class PeerNetwork {
   }
 
   /// Opens a separate channel to a member for a snapshot. The caller closes it.
-  public Optional<SnapshotLine> lineTo(MemberId member) {
-    return transport.urlsOf(member).stream()
-        .findFirst()
-        .map(url -> new SnapshotLine(channels.open(url), transport.headersFor(member)));
+  public Optional<ManagedChannel> openChannel(MemberId member) {
+    return transport.dialerOf(member).flatMap(PeerDialer::openChannel);
   }
-
-  /// A connection for fetching a snapshot.
-  public record SnapshotLine(io.grpc.ManagedChannel channel, io.grpc.Metadata headers) {}
 
   public void close() {
     setProbingQuorum(false);
-    raftStage
-        .loop()
-        .execute(() -> {
-          transport.close();
-          peerClient.close();
-          tokenClient.close();
-        });
+    raftStage.loop().execute(transport::close);
     port.stopListening();
   }
 }

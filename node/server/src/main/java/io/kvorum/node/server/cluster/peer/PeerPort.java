@@ -104,10 +104,11 @@ public final class PeerPort implements AutoCloseable {
   }
 
   /// Starts telling callers that this member has no data and is bootstrapping this cluster.
-  public void announceBootstrap(long clusterId) {
+  public void announceBootstrap(long clusterId, long memberId) {
     serve(
         ServerInterceptors.intercept(
-            new PeerGrpc.PeerImplBase() {}, new BootstrapInterceptor(clusterId)));
+            new PeerGrpc.PeerImplBase() {},
+            new BootstrapInterceptor(new ClusterProbe.Answer.Bootstrapping(clusterId, memberId))));
   }
 
   /// Opens the port if necessary, and switches it to this service.

@@ -16,6 +16,7 @@ import io.kvorum.node.server.pipeline.RaftStage;
 import io.kvorum.node.server.status.MemberCounters;
 import java.net.URI;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -124,17 +125,17 @@ public final class PeerTransport implements PeerSender {
     }
     PeerLink known = links.get(peer);
     if (known != null) {
-      known.moveTo(urls);
+      known.dialer().moveTo(urls);
       return;
     }
     var link =
         new PeerLink(
-            peer, urls, raftStage.loop(), channels::open, () -> headersFor(peer), new LinkOwner());
+            peer, urls, raftStage.loop(), channels, () -> headersFor(peer), new LinkOwner());
     links.put(peer, link);
-    link.open();
+    link.dialer().start();
   }
 
-  Metadata headersFor(MemberId peer) {
+  private Metadata headersFor(MemberId peer) {
     return PeerHeaders.write(
         new Sender(PeerHeaders.PROTOCOL, self.clusterId(), self.id(), peer, self.urls()));
   }
@@ -148,7 +149,7 @@ public final class PeerTransport implements PeerSender {
       }
       link(sender.from(), sender.urls());
     } else {
-      known.reconnectNow();
+      known.dialer().calledBy(PeerUrls.dialable(sender.urls()));
     }
     recordReceived(sender.from(), 0);
   }
@@ -210,9 +211,8 @@ public final class PeerTransport implements PeerSender {
     }
   }
 
-  List<URI> urlsOf(MemberId peer) {
-    PeerLink link = links.get(peer);
-    return link == null ? List.of() : link.urls();
+  Optional<PeerDialer> dialerOf(MemberId peer) {
+    return Optional.ofNullable(links.get(peer)).map(PeerLink::dialer);
   }
 
   void close() {

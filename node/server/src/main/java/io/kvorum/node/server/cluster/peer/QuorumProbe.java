@@ -6,6 +6,8 @@ import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 import io.kvorum.node.server.status.RaftStatus;
 import java.net.URI;
+import java.util.List;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
@@ -38,35 +40,36 @@ final class QuorumProbe implements AutoCloseable {
         .forEach(url -> Thread.ofVirtual().name("quorum-probe").start(() -> keepAsking(url)));
   }
 
+  /// Each question takes a new connection, and the addresses of a name take turns. Whoever has
+  /// answered before may be a stranger.
   private void keepAsking(String url) {
-    ManagedChannel channel;
-    try {
-      channel = channels.open(URI.create(url));
-    } catch (RuntimeException unusable) {
-      // Neither a peer's URL nor an unreadable certificate may stop this member.
-      LOG.warn("cannot ask {} whether it serves: {}", url, unusable.getMessage());
-      return;
-    }
-    while (!closed) {
-      if (serves(channel) && !closed) {
-        quorumConfirmed.run();
+    for (int question = 0; !closed; question++) {
+      try {
+        List<PeerAddress> addresses = PeerAddress.lookUp(URI.create(url)).join();
+        if (serves(addresses.get(question % addresses.size())) && !closed) {
+          quorumConfirmed.run();
+        }
+      } catch (CompletionException | StatusRuntimeException unanswered) {
+        LOG.debug("{} does not confirm a quorum", url, unanswered);
+      } catch (RuntimeException unusable) {
+        // Neither a peer's URL nor an unreadable certificate may stop this member.
+        LOG.warn("cannot ask {} whether it serves: {}", url, unusable.getMessage());
+        return;
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
     }
-    channel.shutdownNow();
   }
 
-  private boolean serves(ManagedChannel channel) {
+  private boolean serves(PeerAddress address) {
+    ManagedChannel channel = channels.open(address);
     try {
       return HealthGrpc.newBlockingStub(channel)
               .withDeadlineAfter(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
               .check(HealthService.question(clusterId))
               .getStatus()
           == ServingStatus.SERVING;
-    } catch (StatusRuntimeException e) {
-      LOG.debug("{} does not confirm a quorum", channel.authority(), e);
-      channel.resetConnectBackoff();
-      return false;
+    } finally {
+      channel.shutdownNow();
     }
   }
 

@@ -2,7 +2,6 @@ package io.kvorum.node.server.cluster.raftsnapshot;
 
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.MetadataUtils;
 import io.kvorum.node.core.disk.DiskBudget.Disk;
 import io.kvorum.node.core.kv.apply.FeatureLevelException;
 import io.kvorum.node.core.raft.LogPosition;
@@ -17,7 +16,6 @@ import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.proto.peer.SnapshotFile;
 import io.kvorum.node.proto.peer.SnapshotManifest;
 import io.kvorum.node.server.cluster.peer.PeerNetwork;
-import io.kvorum.node.server.cluster.peer.PeerNetwork.SnapshotLine;
 import io.kvorum.node.server.pipeline.RaftStage;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.storage.disk.DiskReserve;
@@ -140,20 +138,20 @@ public final class SnapshotFetch {
 
   /// Starts a fetch. Runs on the Raft loop, and posts the result to it.
   public void start(SnapshotOffer offer) {
-    Optional<SnapshotLine> line = network.lineTo(offer.from());
-    if (line.isEmpty()) {
+    Optional<ManagedChannel> channel = network.openChannel(offer.from());
+    if (channel.isEmpty()) {
       raftStage.post(replica -> replica.snapshotFailed(offer));
       return;
     }
     Thread next =
-        Thread.ofVirtual().name("snapshot-fetch").unstarted(() -> fetchAll(offer, line.get()));
+        Thread.ofVirtual().name("snapshot-fetch").unstarted(() -> fetchAll(offer, channel.get()));
     worker = next;
     next.start();
   }
 
-  private void fetchAll(SnapshotOffer offer, SnapshotLine line) {
+  private void fetchAll(SnapshotOffer offer, ManagedChannel channel) {
     try {
-      Snapshot content = fetch(offer, line);
+      Snapshot content = fetch(offer, channel);
       counters.peer(offer.from().value()).snapshotsReceived.increment();
       LOG.info("fetched a snapshot at {} from member {}", content.position(), offer.from());
       raftStage.post(replica -> replica.snapshotFetched(offer, content));
@@ -169,7 +167,7 @@ public final class SnapshotFetch {
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } finally {
-      line.channel().shutdownNow();
+      channel.shutdownNow();
     }
   }
 
@@ -180,9 +178,9 @@ public final class SnapshotFetch {
             && store.kind() == StoreFailure.Kind.NEWER_FORMAT);
   }
 
-  private Snapshot fetch(SnapshotOffer offer, SnapshotLine line)
+  private Snapshot fetch(SnapshotOffer offer, ManagedChannel channel)
       throws IOException, InterruptedException {
-    PeerGrpc.PeerBlockingStub leader = stub(line.channel(), line);
+    PeerGrpc.PeerBlockingStub leader = PeerGrpc.newBlockingStub(channel);
     LOG.info(
         "fetching a snapshot at {} or later from member {}",
         offer.snapshot().position(),
@@ -234,11 +232,6 @@ public final class SnapshotFetch {
   private long roomBytes() {
     Disk disk = DiskReserve.diskOf(directory);
     return disk.plus(reserve.bytes() - disk.floorBytes()).freeBytes();
-  }
-
-  private static PeerGrpc.PeerBlockingStub stub(ManagedChannel channel, SnapshotLine line) {
-    return PeerGrpc.newBlockingStub(channel)
-        .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(line.headers()));
   }
 
   private static void closeSession(PeerGrpc.PeerBlockingStub leader, long snapshotId) {

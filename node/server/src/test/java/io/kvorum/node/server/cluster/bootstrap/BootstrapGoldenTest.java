@@ -132,7 +132,7 @@ final class BootstrapGoldenTest {
 
     private final class Peers implements Bootstrap.Peers {
       @Override
-      public void announceBootstrap(long clusterId) {}
+      public void announceBootstrap(long clusterId, long memberId) {}
 
       @Override
       public Answer ask(List<URI> peerUrls, long deadlineMillis) {
@@ -187,7 +187,7 @@ final class BootstrapGoldenTest {
         return new Answer.Silent(List.of("http://127.0.0.1:1 connection refused"), true, false);
       }
       if (args.getFirst().equals("bootstrapping")) {
-        return new Answer.Bootstrapping(Long.parseUnsignedLong(args.getLast(), 16));
+        return new Answer.Bootstrapping(Long.parseUnsignedLong(args.getLast(), 16), 0);
       }
       var members = new ArrayList<NamedMember>();
       var removed = new ArrayList<Long>();

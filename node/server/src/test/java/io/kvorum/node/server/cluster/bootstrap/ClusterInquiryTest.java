@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -51,6 +52,11 @@ final class ClusterInquiryTest {
     return InitialCluster.parse("a=%s,b=%s,c=%s".formatted(a, b, c), "token");
   }
 
+  private static Answer bootstrapping(String name) {
+    return new Answer.Bootstrapping(
+        7, cluster("http://a:2380", "http://b:2380", "http://c:2380").memberId(name));
+  }
+
   private static Findings inquire(Purpose purpose, Map<String, Answer> answers) {
     return inquire(purpose, ENDLESS, (host, _) -> answers.getOrDefault(host, SILENT));
   }
@@ -61,7 +67,7 @@ final class ClusterInquiryTest {
     var peers =
         new Bootstrap.Peers() {
           @Override
-          public void announceBootstrap(long clusterId) {}
+          public void announceBootstrap(long clusterId, long memberId) {}
 
           @Override
           public Answer ask(List<URI> urls, long deadlineMillis) {
@@ -127,7 +133,25 @@ final class ClusterInquiryTest {
         .containsExactly((Answer.Known) KNOWN);
     assertThat(inquire(NEW_CLUSTER, Map.of("b", KNOWN)).known())
         .containsExactly((Answer.Known) KNOWN);
-    assertThat(inquire(NEW_CLUSTER, Map.of("b", new Answer.Bootstrapping(7))).known()).isEmpty();
+    assertThat(inquire(NEW_CLUSTER, Map.of("b", bootstrapping("b"))).known()).isEmpty();
+  }
+
+  /// It has lost its data, and has got the address that `b` had. DNS follows later.
+  @Test
+  void memberThatReachesItself_isNoMajority_andAsksAgain() {
+    var asked = new AtomicInteger();
+    Findings found =
+        inquire(
+            NEW_CLUSTER,
+            ENDLESS,
+            (host, _) -> {
+              if (host.equals("c")) {
+                return new Answer.Silent(List.of("refused"), true, false);
+              }
+              return asked.incrementAndGet() < 3 ? bootstrapping("a") : KNOWN;
+            });
+
+    assertThat(found.known()).containsExactly((Answer.Known) KNOWN);
   }
 
   /// It lost its data together with another one, and a third knows them both.
@@ -137,13 +161,13 @@ final class ClusterInquiryTest {
     var peers =
         new Bootstrap.Peers() {
           @Override
-          public void announceBootstrap(long clusterId) {}
+          public void announceBootstrap(long clusterId, long memberId) {}
 
           @Override
           public Answer ask(List<URI> urls, long deadlineMillis) {
             if (urls.getFirst().getHost().equals("b")) {
               othersHaveSpoken.countDown();
-              return new Answer.Bootstrapping(7);
+              return bootstrapping("b");
             }
             try {
               othersHaveSpoken.await();
@@ -182,15 +206,15 @@ final class ClusterInquiryTest {
     CompletableFuture<Findings> start(InitialCluster cluster, String name) {
       return CompletableFuture.supplyAsync(
           () -> {
-            announceBootstrap(7);
+            announceBootstrap(7, cluster.memberId(name));
             return new ClusterInquiry(this, cluster, name, NEW_CLUSTER).make(ENDLESS);
           },
           Thread.ofVirtual()::start);
     }
 
     @Override
-    public void announceBootstrap(long clusterId) {
-      port.announceBootstrap(clusterId);
+    public void announceBootstrap(long clusterId, long memberId) {
+      port.announceBootstrap(clusterId, memberId);
     }
 
     @Override

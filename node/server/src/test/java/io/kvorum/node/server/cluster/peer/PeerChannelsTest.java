@@ -7,6 +7,7 @@ import io.kvorum.testkit.Seeds;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
+import java.net.InetAddress;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
@@ -74,7 +75,7 @@ final class PeerChannelsTest {
           String text = url(random);
           for (URI url : PeerUrls.dialable(List.of(text))) {
             assertThat(url).hasToString(text);
-            channels.open(url).shutdownNow();
+            channels.open(new PeerAddress(url, InetAddress.getLoopbackAddress())).shutdownNow();
           }
         });
   }

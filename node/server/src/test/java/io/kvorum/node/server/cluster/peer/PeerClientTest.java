@@ -8,82 +8,152 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.disk.DiskBudget;
 import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.proto.peer.ClockReading;
 import io.kvorum.node.proto.peer.ClusterDescription;
+import io.kvorum.node.proto.peer.Handshake;
+import io.kvorum.node.proto.peer.MessageBatch;
 import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.proto.peer.PromoteRequest;
+import io.kvorum.node.proto.peer.ReadClockRequest;
 import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.cluster.peer.PeerHeaders.Sender;
 import io.kvorum.node.server.pipeline.RaftStage;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.transport.port.EventLoops;
 import io.kvorum.node.transport.rpc.ApiError;
+import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Loopback;
 import io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.AutoClose;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/// What a follower tells its client about a call that it has passed on to the leader.
+/// How a follower's calls reach the leader, and what it tells its client about them.
 final class PeerClientTest {
 
   private static final int PORT = 2380;
-  private static final long TIMEOUT_MILLIS = 120_000;
+  private static final Duration BOUND = Duration.ofMinutes(2);
   private static final MemberId FOLLOWER = new MemberId(1);
   private static final MemberId LEADER = new MemberId(2);
 
-  @AutoClose private final EventLoops loops = EventLoops.start("follower");
+  private final EventLoops loops = EventLoops.start("follower");
+  private final EventLoop loop = loops.group().next();
+  private final RaftStage stage = new RaftStage(loop, 100, _ -> {});
+  private final PeerTransport transport =
+      new PeerTransport(
+          new PeerTransport.Self(1, FOLLOWER, List.of()),
+          stage,
+          new PeerChannels(loops.group(), loop, Optional.empty()),
+          new MemberCounters(),
+          new DiskBudget(FOLLOWER),
+          () -> {},
+          _ -> false);
+  private final PeerClient client =
+      new PeerClient(stage, transport, PeerDialer.Purpose.CALLS, BOUND.toMillis());
+  private final List<Server> servers = new ArrayList<>();
+  private final String first = Loopback.next(PORT);
+  private final String second = Loopback.next(PORT);
+
+  @AfterEach
+  void close() {
+    loop.submit(transport::close).syncUninterruptibly();
+    servers.forEach(Server::shutdownNow);
+    loops.close();
+  }
 
   @Test
   void promotionThatTheLeaderNeverAnswers_isNotReportedAsRejected() throws IOException {
-    String address = Loopback.next(PORT);
-    Server leader =
-        NettyServerBuilder.forAddress(new InetSocketAddress(address, PORT))
-            .addService(
-                new PeerGrpc.PeerImplBase() {
-                  @Override
-                  public void promote(
-                      PromoteRequest request, StreamObserver<ClusterDescription> follower) {
-                    follower.onError(Status.CANCELLED.asRuntimeException());
-                  }
-                })
-            .build()
-            .start();
-    try {
-      assertThat(promoteAt("http://" + address + ":" + PORT))
-          .isEqualTo(ApiError.TIMED_OUT_CONNECTION_LOST);
-    } finally {
-      leader.shutdownNow();
-    }
+    listen(first, 1);
+    link(first);
+    awaitAnswerFrom(1);
+
+    assertThat(promotionError()).isEqualTo(ApiError.TIMED_OUT_CONNECTION_LOST);
   }
 
-  private ApiError promoteAt(String url) {
-    EventLoop loop = loops.group().next();
-    var stage = new RaftStage(loop, 100, _ -> {});
-    var channels = new PeerChannels(loops.group(), loop, Optional.empty());
-    var self = new PeerTransport.Self(1, FOLLOWER, List.of());
-    var transport =
-        new PeerTransport(
-            self,
-            stage,
-            channels,
-            new MemberCounters(),
-            new DiskBudget(FOLLOWER),
-            () -> {},
-            _ -> false);
-    var client = new PeerClient(stage, transport, channels, TIMEOUT_MILLIS);
-    var leader = new Sender(PeerHeaders.PROTOCOL, 1, LEADER, FOLLOWER, List.of(url));
+  @Test
+  void promotionThatWasNeverSent_isReportedAsRejected() {
+    link(first);
+
+    assertThat(promotionError()).isEqualTo(ApiError.NO_LEADER);
+  }
+
+  /// A load balancer that is being retired keeps its connections, so the streams stay open.
+  @Test
+  void calls_findAnotherUrl_whenTheirsTakesNoNewConnections() throws IOException {
+    Server retired = listen(first, 1);
+    link(first, second);
+    awaitAnswerFrom(1);
+    listen(second, 2);
+    retired.shutdown();
+
+    awaitAnswerFrom(2);
+  }
+
+  /// The follower was down when the leader's URL was updated. It can only learn of that from the
+  /// leader's log, and gets no entries while it cannot answer.
+  @Test
+  void leaderWhoseUpdateWasMissed_isFoundAtTheUrlThatItAdvertises() throws IOException {
+    listen(second, 2);
+    link(first);
+    var leader = new Sender(PeerHeaders.PROTOCOL, 1, LEADER, FOLLOWER, List.of(url(second)));
     loop.execute(() -> transport.onStreamOpened(leader));
-    try {
-      return client
-          .promote(LEADER.value(), 3)
-          .handle((_, failure) -> CallFailedException.errorOf(failure))
-          .join();
-    } finally {
-      loop.execute(transport::close);
-      loop.execute(client::close);
-    }
+
+    awaitAnswerFrom(2);
+  }
+
+  private void link(String... addresses) {
+    List<String> urls = Stream.of(addresses).map(PeerClientTest::url).toList();
+    loop.execute(() -> transport.link(LEADER, urls));
+  }
+
+  private static String url(String address) {
+    return "http://" + address + ":" + PORT;
+  }
+
+  private void awaitAnswerFrom(long server) {
+    Await.until(
+        "server " + server + " answers", BOUND, () -> client.unixMillisOf(LEADER).get() == server);
+  }
+
+  private ApiError promotionError() {
+    return client
+        .promote(LEADER.value(), 3)
+        .handle((_, failure) -> CallFailedException.errorOf(failure))
+        .join();
+  }
+
+  /// Starts a leader that accepts streams, gives its number as the time, and cancels promotions.
+  private Server listen(String address, long number) throws IOException {
+    var leader =
+        new PeerGrpc.PeerImplBase() {
+          @Override
+          public StreamObserver<MessageBatch> deliver(StreamObserver<Handshake> follower) {
+            follower.onNext(Handshake.getDefaultInstance());
+            return new IgnoredBatches();
+          }
+
+          @Override
+          public void readClock(ReadClockRequest request, StreamObserver<ClockReading> follower) {
+            follower.onNext(ClockReading.newBuilder().setUnixMillis(number).build());
+            follower.onCompleted();
+          }
+
+          @Override
+          public void promote(PromoteRequest request, StreamObserver<ClusterDescription> follower) {
+            follower.onError(Status.CANCELLED.asRuntimeException());
+          }
+        };
+    servers.add(
+        NettyServerBuilder.forAddress(new InetSocketAddress(address, PORT))
+            .addService(leader)
+            .build()
+            .start());
+    return servers.getLast();
   }
 }

@@ -51,16 +51,7 @@ final class PeerLinkTest {
           @Override
           public StreamObserver<MessageBatch> deliver(StreamObserver<Handshake> stream) {
             streams.add(stream);
-            return new StreamObserver<>() {
-              @Override
-              public void onNext(MessageBatch batch) {}
-
-              @Override
-              public void onError(Throwable failure) {}
-
-              @Override
-              public void onCompleted() {}
-            };
+            return new IgnoredBatches();
           }
         }.bindService());
   }
@@ -73,10 +64,11 @@ final class PeerLinkTest {
                 new MemberId(2),
                 List.of(URI.create(url)),
                 loop,
-                channels::open,
+                channels,
                 Metadata::new,
                 new Told())
-            .open());
+            .dialer()
+            .start());
   }
 
   private final class Told implements PeerLink.Owner {

@@ -1,0 +1,92 @@
+package io.kvorum.node.server;
+
+import static io.kvorum.node.server.Calls.get;
+import static io.kvorum.node.server.Calls.keepAliveOnce;
+import static io.kvorum.node.server.Calls.putUntilDone;
+import static java.time.Duration.ZERO;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.node.config.NodeConfig;
+import io.kvorum.node.config.Retention;
+import io.kvorum.node.proto.etcd.LeaseGrantRequest;
+import io.kvorum.node.proto.etcd.MemberAddRequest;
+import io.kvorum.node.proto.etcd.MemberPromoteRequest;
+import io.kvorum.node.server.cluster.peer.ClusterProbe.Answer;
+import io.kvorum.node.server.cluster.peer.GrpcClusterProbe;
+import io.kvorum.testkit.Await;
+import io.kvorum.testkit.LinkProxy;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The members' first peer URLs do not lead to them. Every kind of traffic must take the second.
+final class SecondPeerUrlTest {
+  @TempDir private Path directory;
+
+  private LocalCluster start() {
+    return LocalCluster.of(directory, 2)
+        .withLimits(
+            new NodeConfig.Limits(
+                0, 1_572_864, 128, 1, false, 5_000, new Retention.Everything(), 0))
+        .withDeadPeerUrls()
+        .start();
+  }
+
+  @Test
+  void lease_isRenewedThroughEveryMember() throws Exception {
+    try (var cluster = start()) {
+      var request = LeaseGrantRequest.newBuilder().setTTL(600).build();
+      long lease = cluster.leader().lease().leaseGrant(request).getID();
+      for (LocalCluster.Node node : cluster.nodes()) {
+        assertThat(keepAliveOnce(node, lease)).isEqualTo(600);
+      }
+    }
+  }
+
+  @Test
+  void joiningMember_asksOn_whenAnotherClusterAnswersFirst() {
+    try (var cluster = LocalCluster.started(directory.resolve("own"), 1);
+        var other = LocalCluster.started(directory.resolve("other"), 1);
+        var oldAddress =
+            LinkProxy.to(host(other), URI.create(other.node(1).peerUrl()).getPort(), ZERO, 0)) {
+      URI right = URI.create(cluster.node(1).peerUrl());
+      URI stale = URI.create("http://" + host(other) + ":" + oldAddress.port());
+
+      assertThat(
+              new GrpcClusterProbe()
+                  .ask(List.of(stale, right), Optional.empty(), LocalCluster.BOUND.toMillis()))
+          .isInstanceOfSatisfying(
+              Answer.Known.class, known -> assertThat(known.from()).isEqualTo(right));
+    }
+  }
+
+  private static String host(LocalCluster cluster) {
+    return URI.create(cluster.node(1).peerUrl()).getHost();
+  }
+
+  @Test
+  void learner_getsItsSnapshot_andIsPromotedThroughAFollower() {
+    try (var cluster = start()) {
+      putUntilDone(cluster.leader(), "key", "value");
+      LocalCluster.Node follower = cluster.follower();
+      var add =
+          MemberAddRequest.newBuilder()
+              .addAllPeerURLs(cluster.spare(0).peerUrls())
+              .setIsLearner(true);
+      long id = follower.cluster().memberAdd(add.build()).getMember().getID();
+      LocalCluster.Node learner = cluster.respare(id);
+      learner.join();
+      learner.awaitOpen();
+      var promote = MemberPromoteRequest.newBuilder().setID(id).build();
+      Await.until(
+          "the learner is promoted",
+          LocalCluster.BOUND,
+          () -> follower.cluster().memberPromote(promote).getMembersCount() == 3);
+      putUntilDone(learner, "other", "value");
+      assertThat(get(learner, "key")).isEqualTo("value");
+    }
+  }
+}
