@@ -13,12 +13,12 @@ import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.nio.NioIoHandler;
 import java.net.ConnectException;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 
 /// A [ClusterProbe] that calls the peer port. A CPU limit stretches its deadline.
 public final class GrpcClusterProbe implements ClusterProbe {
@@ -83,9 +83,9 @@ public final class GrpcClusterProbe implements ClusterProbe {
       addresses = PeerAddress.lookUp(url).orTimeout(nanos, TimeUnit.NANOSECONDS).join();
     } catch (CompletionException failure) {
       Status why =
-          failure.getCause() instanceof TimeoutException
-              ? Status.DEADLINE_EXCEEDED.withDescription("DNS does not answer")
-              : Status.UNAVAILABLE.withDescription(failure.getCause().getMessage());
+          failure.getCause() instanceof UnknownHostException unknown
+              ? Status.UNAVAILABLE.withDescription(unknown.getMessage())
+              : Status.DEADLINE_EXCEEDED.withDescription("DNS does not answer");
       return List.of(new Attempt.Failed(why, false));
     }
     var attempts = new ArrayList<Attempt>();
