@@ -40,6 +40,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -189,7 +190,9 @@ final class Node {
 
   /// The URLs of all members, as the Kvorum member at this peer URL knows them.
   private Optional<V2MemberLookup.Urls> memberUrls(URI peerUrl, NodeTls tls, long millis) {
-    if (ask(List.of(peerUrl), tls, millis) instanceof ClusterProbe.Answer.Known known
+    if (probe.ask(
+                List.of(peerUrl), tls.peers(), millis, ClusterProbe.Answer.Known.class::isInstance)
+            instanceof ClusterProbe.Answer.Known known
         && !known.view().clientUrls().isEmpty()) {
       return Optional.of(
           new V2MemberLookup.Urls(
@@ -301,13 +304,10 @@ final class Node {
     }
 
     @Override
-    public ClusterProbe.Answer ask(List<URI> peerUrls, long deadlineMillis) {
-      return Node.this.ask(peerUrls, tls, deadlineMillis);
+    public ClusterProbe.Answer ask(
+        List<URI> peerUrls, long deadlineMillis, Predicate<ClusterProbe.Answer> isWanted) {
+      return probe.ask(peerUrls, tls.peers(), deadlineMillis, isWanted);
     }
-  }
-
-  private ClusterProbe.Answer ask(List<URI> urls, NodeTls tls, long millis) {
-    return probe.ask(urls, tls.peers(), millis);
   }
 
   private ExitCode await(Member member) {

@@ -31,7 +31,7 @@ public final class FakeMemberMain {
 
   public static void main(String[] args) {
     ClusterProbe silent =
-        (_, _, _) -> new ClusterProbe.Answer.Silent(List.of("nobody asked"), true, false);
+        (_, _, _, _) -> new ClusterProbe.Answer.Silent(List.of("nobody asked"), true, false);
     ProcessExit.now(
         new NodeLauncher(FakeMemberMain::start, silent).run(List.of(args), System.getenv()).code());
   }

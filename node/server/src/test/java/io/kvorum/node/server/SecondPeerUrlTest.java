@@ -3,7 +3,6 @@ package io.kvorum.node.server;
 import static io.kvorum.node.server.Calls.get;
 import static io.kvorum.node.server.Calls.keepAliveOnce;
 import static io.kvorum.node.server.Calls.putUntilDone;
-import static java.time.Duration.ZERO;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.config.NodeConfig;
@@ -11,18 +10,12 @@ import io.kvorum.node.config.Retention;
 import io.kvorum.node.proto.etcd.LeaseGrantRequest;
 import io.kvorum.node.proto.etcd.MemberAddRequest;
 import io.kvorum.node.proto.etcd.MemberPromoteRequest;
-import io.kvorum.node.server.cluster.peer.ClusterProbe.Answer;
-import io.kvorum.node.server.cluster.peer.GrpcClusterProbe;
 import io.kvorum.testkit.Await;
-import io.kvorum.testkit.LinkProxy;
-import java.net.URI;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The members' first peer URLs do not lead to them. Every kind of traffic must take the second.
+/// Nothing listens at any member's first peer URL. Every kind of traffic must take the second.
 final class SecondPeerUrlTest {
   @TempDir private Path directory;
 
@@ -44,27 +37,6 @@ final class SecondPeerUrlTest {
         assertThat(keepAliveOnce(node, lease)).isEqualTo(600);
       }
     }
-  }
-
-  @Test
-  void joiningMember_asksOn_whenAnotherClusterAnswersFirst() {
-    try (var cluster = LocalCluster.started(directory.resolve("own"), 1);
-        var other = LocalCluster.started(directory.resolve("other"), 1);
-        var oldAddress =
-            LinkProxy.to(host(other), URI.create(other.node(1).peerUrl()).getPort(), ZERO, 0)) {
-      URI right = URI.create(cluster.node(1).peerUrl());
-      URI stale = URI.create("http://" + host(other) + ":" + oldAddress.port());
-
-      assertThat(
-              new GrpcClusterProbe()
-                  .ask(List.of(stale, right), Optional.empty(), LocalCluster.BOUND.toMillis()))
-          .isInstanceOfSatisfying(
-              Answer.Known.class, known -> assertThat(known.from()).isEqualTo(right));
-    }
-  }
-
-  private static String host(LocalCluster cluster) {
-    return URI.create(cluster.node(1).peerUrl()).getHost();
   }
 
   @Test

@@ -12,6 +12,7 @@ import io.kvorum.node.server.api.PeerUrls;
 import io.kvorum.node.server.cluster.peer.ClusterProbe.Answer;
 import io.kvorum.node.server.cluster.peer.GrpcClusterProbe;
 import io.kvorum.node.server.config.MemberConfig;
+import java.net.URI;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,9 +76,14 @@ final class SingleMemberRecovery {
   }
 
   private boolean answers(MemberRecord member) {
-    return new GrpcClusterProbe()
-                .ask(PeerUrls.dialable(member.peerUrls()), config.peers().tls(), TIMEOUT_MILLIS)
-            instanceof Answer.Known known
+    List<URI> urls = PeerUrls.dialable(member.peerUrls());
+    return isOfThisCluster(
+        new GrpcClusterProbe()
+            .ask(urls, config.peers().tls(), TIMEOUT_MILLIS, this::isOfThisCluster));
+  }
+
+  private boolean isOfThisCluster(Answer answer) {
+    return answer instanceof Answer.Known known
         && known.view().clusterId() == config.identity().clusterId();
   }
 

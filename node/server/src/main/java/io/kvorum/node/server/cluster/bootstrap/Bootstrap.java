@@ -27,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import org.slf4j.LoggerFactory;
 
 /// Decides the member's identity and how it gets its first log entry.
@@ -74,8 +75,8 @@ public final class Bootstrap {
     /// Starts telling callers that this member is bootstrapping this cluster and has no data.
     void announceBootstrap(long clusterId, long memberId);
 
-    /// Asks a member to describe the cluster, trying each of its URLs once.
-    Answer ask(List<URI> peerUrls, long deadlineMillis);
+    /// Asks a member to describe the cluster, trying each of its URLs once. See [ClusterProbe#ask].
+    Answer ask(List<URI> peerUrls, long deadlineMillis, Predicate<Answer> isWanted);
   }
 
   /// Finds the other members of a new cluster.

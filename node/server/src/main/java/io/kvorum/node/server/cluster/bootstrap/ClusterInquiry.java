@@ -6,6 +6,7 @@ import io.kvorum.node.config.Url;
 import io.kvorum.node.datadir.InitialCluster;
 import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.server.cluster.peer.ClusterProbe.Answer;
+import io.kvorum.node.server.cluster.peer.DescribedCluster;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,6 +26,10 @@ import java.util.concurrent.locks.LockSupport;
 /// for silent members. The wait is cut short once a peer knows the cluster or a majority is about
 /// to bootstrap it. A joining member cannot start without an answer, so it also waits for as long
 /// as its calls time out and their timeout can still grow.
+///
+/// A name may lead to a *stranger* until DNS has caught up. That says nothing about the member that
+/// was asked, so it is waited for like a silent one. The stranger's cluster is still reported,
+/// because the flags may be wrong.
 final class ClusterInquiry {
   /// The timeouts of the first attempt and, at most, of later ones. They grow, so that a dead
   /// connection is dropped early but a slow machine still gets time. The first attempt also loads
@@ -107,14 +112,14 @@ final class ClusterInquiry {
   private void ask(String name, List<URI> urls) {
     long attemptMillis = FIRST_ATTEMPT_MILLIS;
     while (!over) {
-      Answer answer = fromAddressee(name, peers.ask(urls, attemptMillis));
+      Answer answer = peers.ask(urls, attemptMillis, each -> !isFromStranger(name, each));
       boolean getsMoreTime =
           purpose instanceof Purpose.Join
               && answer instanceof Answer.Silent silent
               && silent.timedOut()
               && attemptMillis < LAST_JOIN_ATTEMPT_MILLIS;
       replies.add(new Reply(name, answer, getsMoreTime));
-      if (answer instanceof Answer.Known) {
+      if (answer instanceof Answer.Known && !isFromStranger(name, answer)) {
         return;
       }
       long most = getsMoreTime ? LAST_JOIN_ATTEMPT_MILLIS : LAST_ATTEMPT_MILLIS;
@@ -123,18 +128,34 @@ final class ClusterInquiry {
     }
   }
 
-  /// A stale name may lead to another initial member, or to this one. That says nothing about the
-  /// member that was asked, which may know that this one has run before.
-  private Answer fromAddressee(String name, Answer answer) {
-    if (answer instanceof Answer.Bootstrapping(_, long memberId)) {
-      for (String other : cluster.members().keySet()) {
-        if (!other.equals(name) && cluster.memberId(other) == memberId) {
-          return new Answer.Silent(
-              List.of("the address of " + name + " leads to " + other), false, false);
-        }
-      }
-    }
-    return answer;
+  private boolean isFromStranger(String name, Answer answer) {
+    return switch (answer) {
+      case Answer.Known(_, DescribedCluster view) ->
+          !isNewCluster(view.clusterId()) && !sharesAUrl(view);
+      case Answer.Bootstrapping(long clusterId, long memberId) ->
+          !isNewCluster(clusterId) || memberId != cluster.memberId(name);
+      case Answer.Silent _ -> false;
+    };
+  }
+
+  private boolean isNewCluster(long clusterId) {
+    return purpose.equals(new Purpose.NewCluster(clusterId));
+  }
+
+  private boolean sharesAUrl(DescribedCluster view) {
+    List<String> listed =
+        view.members().stream().flatMap(member -> member.peerUrls().stream()).toList();
+    return cluster.members().values().stream()
+        .flatMap(List::stream)
+        .anyMatch(url -> listed.contains(url.text()));
+  }
+
+  /// The latest answers, without those of strangers.
+  private List<Answer> trusted() {
+    return latest.entrySet().stream()
+        .filter(each -> !isFromStranger(each.getKey(), each.getValue()))
+        .map(Map.Entry::getValue)
+        .toList();
   }
 
   private void listen(Timeouts timeouts) throws InterruptedException {
@@ -162,19 +183,18 @@ final class ClusterInquiry {
   /// Whether all answers are final, so that asking again is useless.
   private boolean allAnswersAreFinal() {
     boolean bootstraps = purpose instanceof Purpose.NewCluster;
-    return latest.size() == others.size()
+    return trusted().size() == others.size()
         && (bootstraps || others.isEmpty() || isKnown())
         && latest.values().stream()
             .allMatch(answer ->
                 switch (answer) {
-                  case Answer.Known _ -> true;
-                  case Answer.Bootstrapping _ -> bootstraps;
+                  case Answer.Known _, Answer.Bootstrapping _ -> true;
                   case Answer.Silent(_, boolean nobodyListens, _) -> nobodyListens;
                 });
   }
 
   private boolean isKnown() {
-    return latest.values().stream().anyMatch(Answer.Known.class::isInstance);
+    return trusted().stream().anyMatch(Answer.Known.class::isInstance);
   }
 
   private boolean doOthersAgree() {
@@ -182,13 +202,9 @@ final class ClusterInquiry {
   }
 
   private boolean majorityBootstraps() {
-    return purpose instanceof Purpose.NewCluster(long clusterId)
-        && 1 + latest.values().stream().filter(answer -> bootstraps(answer, clusterId)).count()
+    return purpose instanceof Purpose.NewCluster
+        && 1 + trusted().stream().filter(Answer.Bootstrapping.class::isInstance).count()
             > (others.size() + 1) / 2;
-  }
-
-  private static boolean bootstraps(Answer answer, long clusterId) {
-    return answer instanceof Answer.Bootstrapping other && other.clusterId() == clusterId;
   }
 
   private Findings findings() {

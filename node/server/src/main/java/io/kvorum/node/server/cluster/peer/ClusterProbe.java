@@ -4,17 +4,22 @@ import io.kvorum.node.transport.tls.PeerTls;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /// Asks running members to describe the cluster. A joining member checks its configuration against
 /// the answer before it writes anything.
 public interface ClusterProbe {
-  /// Asks each address of each URL once, in turn, until a member answers or the deadline passes. A
-  /// cluster that does not list the URL counts only if nobody else answers. Blocks.
-  Answer ask(List<URI> peerUrls, Optional<PeerTls> tls, long deadlineMillis);
+  /// Asks all addresses of all URLs side by side, until a wanted answer comes or the deadline
+  /// passes. Blocks.
+  ///
+  /// @param isWanted whether an answer comes from the member that is meant. Addresses are reused,
+  ///   so anybody may answer. Another answer is returned only if there is no wanted one.
+  Answer ask(
+      List<URI> peerUrls, Optional<PeerTls> tls, long deadlineMillis, Predicate<Answer> isWanted);
 
   /// The result of a probe.
   sealed interface Answer {
-    /// The first member that answered.
+    /// A running member has described its cluster.
     record Known(URI from, DescribedCluster view) implements Answer {}
 
     /// This member has no data and is about to bootstrap this cluster.

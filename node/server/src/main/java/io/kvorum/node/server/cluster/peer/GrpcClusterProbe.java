@@ -1,8 +1,8 @@
 package io.kvorum.node.server.cluster.peer;
 
+import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.proto.peer.DescribeRequest;
 import io.kvorum.node.proto.peer.PeerGrpc;
@@ -13,109 +13,123 @@ import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.nio.NioIoHandler;
 import java.net.ConnectException;
 import java.net.URI;
-import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 
 /// A [ClusterProbe] that calls the peer port. A CPU limit stretches its deadline.
 public final class GrpcClusterProbe implements ClusterProbe {
   private static final long CLOSE_MILLIS = CpuLimit.OF_PROCESS.stretch(1_000);
 
   @Override
-  public Answer ask(List<URI> peerUrls, Optional<PeerTls> tls, long deadlineMillis) {
-    long deadline =
-        System.nanoTime()
-            + TimeUnit.MILLISECONDS.toNanos(CpuLimit.OF_PROCESS.stretch(deadlineMillis));
-    var attempts = new ArrayList<String>();
+  public Answer ask(
+      List<URI> peerUrls, Optional<PeerTls> tls, long deadlineMillis, Predicate<Answer> isWanted) {
     var loops =
         new MultiThreadIoEventLoopGroup(
             1, Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+    var round =
+        new Round(
+            new PeerChannels(loops, Runnable::run, tls),
+            Deadline.after(CpuLimit.OF_PROCESS.stretch(deadlineMillis), TimeUnit.MILLISECONDS));
     try {
-      var channels = new PeerChannels(loops, Runnable::run, tls);
-      Answer stranger = null;
-      boolean nobodyListens = true;
-      boolean timedOut = false;
-      int left = peerUrls.size();
-      for (URI url : peerUrls) {
-        long share = (deadline - System.nanoTime()) / left--;
-        for (Attempt attempt : askAll(channels, url, share)) {
-          switch (attempt) {
-            case Attempt.Answered(Answer answer) when isFromStranger(answer) -> stranger = answer;
-            case Attempt.Answered(Answer answer) -> {
-              return answer;
-            }
-            case Attempt.Failed(Status why, boolean rejected) -> {
-              attempts.add(url + ": " + why);
-              nobodyListens &= rejected;
-              timedOut |= why.getCode() == Status.Code.DEADLINE_EXCEEDED;
-            }
-          }
-        }
-      }
-      return stranger != null ? stranger : new Answer.Silent(attempts, nobodyListens, timedOut);
+      return round.ask(peerUrls, isWanted);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      return new Answer.Silent(List.of("interrupted"), false, false);
     } finally {
+      round.opened.forEach(GrpcClusterProbe::close);
       var _ = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
   }
 
-  /// Whether the cluster that answered has no member with the URL that was dialled. That is no
-  /// proof, because a URL can be spelled in several ways.
-  private static boolean isFromStranger(Answer answer) {
-    return answer instanceof Answer.Known(URI from, DescribedCluster view)
-        && view.members().stream().noneMatch(member -> member.peerUrls().contains(from.toString()));
+  /// The result of one lookup or one call. Each has one by the deadline.
+  private sealed interface Result {
+    record Resolved(List<PeerAddress> addresses) implements Result {}
+
+    record Answered(Answer answer) implements Result {}
+
+    record Failed(URI url, Status why) implements Result {}
   }
 
-  /// The result for one address.
-  private sealed interface Attempt {
-    record Answered(Answer answer) implements Attempt {}
+  /// One question to all addresses. Only `results` is used by other threads.
+  private static final class Round {
+    private final PeerChannels channels;
+    private final Deadline deadline;
+    private final List<ManagedChannel> opened = new ArrayList<>();
+    private final BlockingQueue<Result> results = new LinkedBlockingQueue<>();
 
-    record Failed(Status why, boolean rejected) implements Attempt {}
-  }
-
-  /// Asks the URL's addresses in turn, until one answers that is no stranger.
-  private static List<Attempt> askAll(PeerChannels channels, URI url, long nanos) {
-    long deadline = System.nanoTime() + nanos;
-    List<PeerAddress> addresses;
-    try {
-      addresses = PeerAddress.lookUp(url).orTimeout(nanos, TimeUnit.NANOSECONDS).join();
-    } catch (CompletionException failure) {
-      Status why =
-          failure.getCause() instanceof UnknownHostException unknown
-              ? Status.UNAVAILABLE.withDescription(unknown.getMessage())
-              : Status.DEADLINE_EXCEEDED.withDescription("DNS does not answer");
-      return List.of(new Attempt.Failed(why, false));
+    Round(PeerChannels channels, Deadline deadline) {
+      this.channels = channels;
+      this.deadline = deadline;
     }
-    var attempts = new ArrayList<Attempt>();
-    for (PeerAddress address : addresses) {
-      long share = (deadline - System.nanoTime()) / (addresses.size() - attempts.size());
-      attempts.add(askOne(channels, address, share));
-      if (attempts.getLast() instanceof Attempt.Answered(Answer answer)
-          && !isFromStranger(answer)) {
-        break;
+
+    Answer ask(List<URI> urls, Predicate<Answer> isWanted) throws InterruptedException {
+      urls.forEach(this::lookUp);
+      Answer stranger = null;
+      var failures = new ArrayList<Result.Failed>();
+      for (int done = 0; done < urls.size() + opened.size(); done++) {
+        switch (results.take()) {
+          case Result.Resolved(List<PeerAddress> addresses) -> addresses.forEach(this::call);
+          case Result.Answered(Answer answer) when isWanted.test(answer) -> {
+            return answer;
+          }
+          case Result.Answered(Answer answer) -> stranger = answer;
+          case Result.Failed failed -> failures.add(failed);
+        }
+      }
+      return stranger != null ? stranger : silence(failures);
+    }
+
+    private void lookUp(URI url) {
+      var _ =
+          PeerAddress.lookUp(url)
+              .orTimeout(deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS)
+              .whenComplete((addresses, failure) ->
+                  results.add(
+                      addresses != null
+                          ? new Result.Resolved(addresses)
+                          : new Result.Failed(url, lookupStatus(failure))));
+    }
+
+    private static Status lookupStatus(Throwable failure) {
+      return failure instanceof TimeoutException
+          ? Status.DEADLINE_EXCEEDED.withDescription("DNS does not answer")
+          : Status.UNAVAILABLE.withDescription(failure.getMessage());
+    }
+
+    private void call(PeerAddress address) {
+      ManagedChannel channel = channels.open(address);
+      opened.add(channel);
+      Thread.ofVirtual().name("describe").start(() -> results.add(describe(address, channel)));
+    }
+
+    private Result describe(PeerAddress address, ManagedChannel channel) {
+      try {
+        var description =
+            PeerGrpc.newBlockingStub(channel)
+                .withDeadline(deadline)
+                .describe(DescribeRequest.getDefaultInstance());
+        return new Result.Answered(
+            new Answer.Known(address.url(), ClusterDescriptionCodec.view(description)));
+      } catch (RuntimeException failed) {
+        return PeerHeaders.readBootstrapping(Status.trailersFromThrowable(failed))
+            .<Result>map(Result.Answered::new)
+            .orElseGet(() -> new Result.Failed(address.url(), Status.fromThrowable(failed)));
       }
     }
-    return attempts;
   }
 
-  private static Attempt askOne(PeerChannels channels, PeerAddress address, long nanos) {
-    ManagedChannel channel = channels.open(address);
-    try {
-      var description =
-          PeerGrpc.newBlockingStub(channel)
-              .withDeadlineAfter(nanos, TimeUnit.NANOSECONDS)
-              .describe(DescribeRequest.getDefaultInstance());
-      return new Attempt.Answered(
-          new Answer.Known(address.url(), ClusterDescriptionCodec.view(description)));
-    } catch (StatusRuntimeException failed) {
-      return PeerHeaders.readBootstrapping(failed.getTrailers())
-          .<Attempt>map(Attempt.Answered::new)
-          .orElseGet(() -> new Attempt.Failed(failed.getStatus(), rejected(failed)));
-    } finally {
-      close(channel);
-    }
+  private static Answer silence(List<Result.Failed> failures) {
+    return new Answer.Silent(
+        failures.stream().map(failed -> failed.url() + ": " + failed.why()).sorted().toList(),
+        failures.stream().allMatch(failed -> isRefused(failed.why())),
+        failures.stream()
+            .anyMatch(failed -> failed.why().getCode() == Status.Code.DEADLINE_EXCEEDED));
   }
 
   /// Waits for the channel to terminate. Its event loops close next, and it would log errors.
@@ -128,8 +142,8 @@ public final class GrpcClusterProbe implements ClusterProbe {
   }
 
   /// Whether the connection was refused. Packet loss never causes that error.
-  private static boolean rejected(Throwable failure) {
-    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+  private static boolean isRefused(Status failure) {
+    for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
       if (cause instanceof ConnectException
           && String.valueOf(cause.getMessage()).contains("refused")) {
         return true;

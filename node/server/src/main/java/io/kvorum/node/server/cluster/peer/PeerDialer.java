@@ -106,7 +106,7 @@ final class PeerDialer {
     /// Whoever answers at this address has rejected a stream.
     void rejected(PeerAddress address, Rejection rejection, Status status);
 
-    /// An attempt has failed, and no other is under way.
+    /// A lookup or an attempt has failed, and the search has lasted for a while.
     void failed(String reason);
   }
 
@@ -183,6 +183,9 @@ final class PeerDialer {
     }
     control.retryLastConnection();
     bulk.retryLastConnection();
+    if (isConnected() && found != null) {
+      spare.attempt(found);
+    }
     for (URI url : candidates()) {
       if (lookups.add(url)) {
         var _ =
@@ -199,9 +202,15 @@ final class PeerDialer {
   private Set<URI> candidates() {
     var candidates = new LinkedHashSet<>(urls);
     if (hasFailed) {
-      candidates.addAll(advertised);
+      advertised.stream().filter(this::mayReplaceUrl).forEach(candidates::add);
     }
     return candidates;
+  }
+
+  /// A stale flag must not turn TLS off, and the flag's default would lead back to this member.
+  private boolean mayReplaceUrl(URI other) {
+    return !"localhost".equals(other.getHost())
+        && urls.stream().anyMatch(url -> url.getScheme().equals(other.getScheme()));
   }
 
   private void searchAfter(long millis) {
@@ -234,8 +243,11 @@ final class PeerDialer {
 
   private void failed(String reason) {
     hasFailed = true;
-    if (lookups.isEmpty() && lanes().stream().allMatch(lane -> lane.attempts.isEmpty())) {
+    // Earlier, it may be a spare address that fails while the right one is about to accept.
+    if (pauseMillis == LAST_PAUSE_MILLIS) {
       owner.failed(reason);
+    }
+    if (lookups.isEmpty() && lanes().stream().allMatch(lane -> lane.attempts.isEmpty())) {
       endFirstSearch();
     }
   }
@@ -282,18 +294,12 @@ final class PeerDialer {
 
   /// A new channel, which the caller closes. It is empty if the peer was never found.
   Optional<ManagedChannel> openChannel() {
-    if (found == null || closed) {
-      return Optional.empty();
-    }
-    var observer = new CallObserver();
-    observer.channel = channels.open(found, new Addressing(), observer);
-    return Optional.of(observer.channel);
+    return found == null || closed
+        ? Optional.empty()
+        : Optional.of(channels.open(found, new Addressing(), new CallObserver()));
   }
 
-  private void unanswered(@Nullable ManagedChannel channel) {
-    if (channel != null && shared.values().remove(channel)) {
-      channel.shutdown();
-    }
+  private void doubt() {
     if (isConnected() && !isInDoubt) {
       isInDoubt = true;
       searchAfter(LAST_PAUSE_MILLIS);
@@ -464,10 +470,8 @@ final class PeerDialer {
     }
   }
 
-  /// Notices the calls of one channel that the peer has not answered.
+  /// Notices the calls that the peer has not answered.
   private final class CallObserver implements ClientInterceptor {
-    private @Nullable ManagedChannel channel;
-
     @Override
     public <Q, S> ClientCall<Q, S> interceptCall(
         MethodDescriptor<Q, S> method, CallOptions options, Channel next) {
@@ -479,7 +483,7 @@ final class PeerDialer {
                 @Override
                 public void onClose(Status status, Metadata trailers) {
                   if (isUnanswered(status) && !loop.isShuttingDown()) {
-                    loop.execute(() -> unanswered(channel));
+                    loop.execute(PeerDialer.this::doubt);
                   }
                   super.onClose(status, trailers);
                 }

@@ -12,7 +12,9 @@ import io.kvorum.node.server.cluster.peer.PeerHeaders.Rejection;
 import io.kvorum.node.transport.logging.RateLimitedLog;
 import io.netty.channel.EventLoop;
 import java.net.URI;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,6 +29,8 @@ final class PeerLink {
   /// something every second.
   private static final long SILENCE_NANOS = 5_000_000_000L;
 
+  private static final int MAX_LOGGED_FAILURES = 32;
+
   private final RateLimitedLog rejections = new RateLimitedLog(LOG);
   private final RateLimitedLog failures = new RateLimitedLog(LOG);
   private final MemberId peer;
@@ -39,8 +43,8 @@ final class PeerLink {
   /// Whether a health report has taken the place of the next keep-alive.
   private boolean reported;
 
-  /// The connection failure that was logged last.
-  private String loggedFailure = "";
+  /// The failures that were logged since the peer was last connected.
+  private final Set<String> loggedFailures = new HashSet<>();
 
   /// The round and send time of the last heartbeat. The time is 0 once it is answered.
   private long askedRound;
@@ -180,7 +184,7 @@ final class PeerLink {
       if (!announced && dialer.isConnected()) {
         openedNanos = System.nanoTime();
         announced = true;
-        loggedFailure = "";
+        loggedFailures.clear();
         LOG.atInfo().addKeyValue("peer-id", peer).log("peer became active");
         // Start scripts wait for these words of etcd.
         LOG.atInfo()
@@ -218,9 +222,12 @@ final class PeerLink {
 
     @Override
     public void failed(String reason) {
-      if (!reason.equals(loggedFailure)) {
-        loggedFailure = reason;
-        failures.warn("cannot reach member " + peer + ": " + reason);
+      if (!loggedFailures.contains(reason) && failures.admit()) {
+        if (loggedFailures.size() == MAX_LOGGED_FAILURES) {
+          loggedFailures.clear();
+        }
+        loggedFailures.add(reason);
+        LOG.warn("cannot reach member {}: {}", peer, reason);
       }
     }
 

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
@@ -135,7 +136,7 @@ final class BootstrapGoldenTest {
       public void announceBootstrap(long clusterId, long memberId) {}
 
       @Override
-      public Answer ask(List<URI> peerUrls, long deadlineMillis) {
+      public Answer ask(List<URI> peerUrls, long deadlineMillis, Predicate<Answer> isWanted) {
         if (deadlineMillis < answerMillis) {
           return new Answer.Silent(List.of("timed out"), false, true);
         }
@@ -187,7 +188,8 @@ final class BootstrapGoldenTest {
         return new Answer.Silent(List.of("http://127.0.0.1:1 connection refused"), true, false);
       }
       if (args.getFirst().equals("bootstrapping")) {
-        return new Answer.Bootstrapping(Long.parseUnsignedLong(args.getLast(), 16), 0);
+        return new Answer.Bootstrapping(
+            Long.parseUnsignedLong(args.get(1), 16), Long.parseUnsignedLong(args.get(2), 16));
       }
       var members = new ArrayList<NamedMember>();
       var removed = new ArrayList<Long>();

@@ -3,6 +3,7 @@ package io.kvorum.node.server.cluster.bootstrap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.datadir.InitialCluster;
+import io.kvorum.node.datadir.NamedMember;
 import io.kvorum.node.server.cluster.bootstrap.ClusterInquiry.Findings;
 import io.kvorum.node.server.cluster.bootstrap.ClusterInquiry.Purpose;
 import io.kvorum.node.server.cluster.bootstrap.ClusterInquiry.Timeouts;
@@ -31,6 +32,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -42,14 +44,18 @@ final class ClusterInquiryTest {
   private static final Duration BOUND = Duration.ofMinutes(2);
   private static final Timeouts ENDLESS = new Timeouts(Duration.ofDays(1), Duration.ofMillis(100));
   private static final Purpose NEW_CLUSTER = new Purpose.NewCluster(7);
-  private static final Answer KNOWN =
-      new Answer.Known(
-          URI.create("http://b:2380"),
-          new DescribedCluster(7, List.of(), List.of(), List.of(), "3.6"));
+  private static final Answer KNOWN = known(7, "http://b:2380");
   private static final Answer SILENT = new Answer.Silent(List.of("no answer"), false, true);
 
   private static InitialCluster cluster(String a, String b, String c) {
     return InitialCluster.parse("a=%s,b=%s,c=%s".formatted(a, b, c), "token");
+  }
+
+  private static Answer known(long clusterId, String memberUrl) {
+    var member = new NamedMember(1, "name", List.of(memberUrl), false);
+    return new Answer.Known(
+        URI.create("http://b:2380"),
+        new DescribedCluster(clusterId, List.of(member), List.of(), List.of(), "3.6"));
   }
 
   private static Answer bootstrapping(String name) {
@@ -70,7 +76,7 @@ final class ClusterInquiryTest {
           public void announceBootstrap(long clusterId, long memberId) {}
 
           @Override
-          public Answer ask(List<URI> urls, long deadlineMillis) {
+          public Answer ask(List<URI> urls, long deadlineMillis, Predicate<Answer> isWanted) {
             return answers.apply(urls.getFirst().getHost(), deadlineMillis);
           }
         };
@@ -136,22 +142,43 @@ final class ClusterInquiryTest {
     assertThat(inquire(NEW_CLUSTER, Map.of("b", bootstrapping("b"))).known()).isEmpty();
   }
 
-  /// It has lost its data, and has got the address that `b` had. DNS follows later.
+  /// Until DNS follows, the name `b` leads to this member itself, or to another cluster.
   @Test
-  void memberThatReachesItself_isNoMajority_andAsksAgain() {
-    var asked = new AtomicInteger();
-    Findings found =
-        inquire(
-            NEW_CLUSTER,
-            ENDLESS,
-            (host, _) -> {
-              if (host.equals("c")) {
-                return new Answer.Silent(List.of("refused"), true, false);
-              }
-              return asked.incrementAndGet() < 3 ? bootstrapping("a") : KNOWN;
-            });
+  void memberThatReachesAStranger_asksAgain() {
+    for (Answer stranger :
+        List.of(bootstrapping("a"), new Answer.Bootstrapping(9, 9), known(9, "http://x:2380"))) {
+      for (Purpose purpose : List.of(NEW_CLUSTER, new Purpose.Join())) {
+        var asked = new AtomicInteger();
+        Findings found =
+            inquire(
+                purpose,
+                ENDLESS,
+                (host, _) -> {
+                  if (host.equals("c")) {
+                    return new Answer.Silent(List.of("refused"), true, false);
+                  }
+                  return asked.incrementAndGet() < 3 ? stranger : KNOWN;
+                });
 
-    assertThat(found.known()).containsExactly((Answer.Known) KNOWN);
+        assertThat(found.known())
+            .as("%s, %s", stranger, purpose)
+            .containsExactly((Answer.Known) KNOWN);
+      }
+    }
+  }
+
+  @Test
+  void secondUrl_isAsked_whenTheFirstLeadsBackToThisMember() throws Exception {
+    try (var a = new InitialMember();
+        var b = new InitialMember()) {
+      InitialCluster cluster =
+          InitialCluster.parse("a=http://a:2380,b=%s,b=%s".formatted(a.url(), b.url()), "token");
+      b.announceBootstrap(7, cluster.memberId("b"));
+
+      assertThat(
+              a.start(cluster, "a").get(BOUND.toSeconds(), TimeUnit.SECONDS).majorityBootstraps())
+          .isTrue();
+    }
   }
 
   /// It lost its data together with another one, and a third knows them both.
@@ -164,7 +191,7 @@ final class ClusterInquiryTest {
           public void announceBootstrap(long clusterId, long memberId) {}
 
           @Override
-          public Answer ask(List<URI> urls, long deadlineMillis) {
+          public Answer ask(List<URI> urls, long deadlineMillis, Predicate<Answer> isWanted) {
             if (urls.getFirst().getHost().equals("b")) {
               othersHaveSpoken.countDown();
               return bootstrapping("b");
@@ -218,8 +245,8 @@ final class ClusterInquiryTest {
     }
 
     @Override
-    public Answer ask(List<URI> urls, long deadlineMillis) {
-      return new GrpcClusterProbe().ask(urls, Optional.empty(), deadlineMillis);
+    public Answer ask(List<URI> urls, long deadlineMillis, Predicate<Answer> isWanted) {
+      return new GrpcClusterProbe().ask(urls, Optional.empty(), deadlineMillis, isWanted);
     }
 
     @Override

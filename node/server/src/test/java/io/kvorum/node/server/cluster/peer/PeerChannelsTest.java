@@ -80,6 +80,15 @@ final class PeerChannelsTest {
         });
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"[::1]", "[::1%1]", "[fe80::1%1]", "[::ffff:127.0.0.1]", "[::]", "127.1"})
+  void everyAddressThatIsFound_canBeDialled(String host) {
+    URI url = PeerUrls.dialable(List.of("http://" + host + ":2380")).getFirst();
+    assertThat(PeerAddress.lookUp(url).join())
+        .isNotEmpty()
+        .allSatisfy(address -> channels.open(address).shutdownNow());
+  }
+
   /// Often close to a good one.
   private static String url(RandomGenerator random) {
     var text = new StringBuilder();

@@ -25,7 +25,9 @@ import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Loopback;
 import io.netty.channel.EventLoop;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -105,6 +107,23 @@ final class PeerClientTest {
     loop.execute(() -> transport.onStreamOpened(leader));
 
     awaitAnswerFrom(2);
+  }
+
+  @Test
+  void leaderThatIsListedWithTls_isNotCalledWithout() throws IOException {
+    listen(second, 2);
+    var leader = new Sender(PeerHeaders.PROTOCOL, 1, LEADER, FOLLOWER, List.of(url(second)));
+    try (var listed = new ServerSocket(PORT, 0, InetAddress.ofLiteral(first))) {
+      loop.execute(() -> transport.link(LEADER, List.of("https://" + first + ":" + PORT)));
+      loop.execute(() -> transport.onStreamOpened(leader));
+      // Both streams are tried in several searches. One that had found the leader would stop.
+      listed.setSoTimeout((int) BOUND.toMillis());
+      for (int attempt = 0; attempt < 10; attempt++) {
+        listed.accept().close();
+      }
+    }
+
+    assertThat(promotionError()).isEqualTo(ApiError.NO_LEADER);
   }
 
   private void link(String... addresses) {

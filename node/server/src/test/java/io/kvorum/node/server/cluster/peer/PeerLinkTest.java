@@ -127,7 +127,8 @@ final class PeerLinkTest {
     String url = "http://" + address.getHostString() + ":" + PORT;
     // The first call of a JVM can take longer than a link waits.
     var _ =
-        new GrpcClusterProbe().ask(List.of(URI.create(url)), Optional.empty(), BOUND.toMillis());
+        new GrpcClusterProbe()
+            .ask(List.of(URI.create(url)), Optional.empty(), BOUND.toMillis(), _ -> true);
     link(url);
     StreamObserver<Handshake> first = next(streams);
     first.onNext(Handshake.getDefaultInstance());
