@@ -126,6 +126,8 @@
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
     <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
     <test.junit.parameters>
+      junit.jupiter.extensions.autodetection.enabled = true
+      junit.jupiter.extensions.autodetection.include = io.kvorum.*
       junit.jupiter.execution.parallel.enabled = true
       junit.jupiter.execution.parallel.mode.classes.default = concurrent
       junit.jupiter.execution.parallel.config.executor-service = worker_thread_pool

@@ -171,6 +171,10 @@ public final class Program implements AutoCloseable {
           builder.environment().put(name, value);
         }
       });
+      // The last option counts, so a test or a developer can still choose another number.
+      builder
+          .environment()
+          .merge(JAVA_OPTIONS, Processors.javaOption(), (own, cpus) -> cpus + " " + own);
       try {
         return new Program(String.join(" ", command), builder.start(), outputCopy);
       } catch (IOException e) {

@@ -7,7 +7,6 @@ import io.kvorum.node.proto.etcd.WatchCreateRequest;
 import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.suite.history.StoreClient;
-import io.kvorum.testkit.Program;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -68,13 +67,8 @@ final class AllocationIT {
     for (int i = 0; i < CALLS; i++) {
       call.call();
     }
-    String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
-    String threads =
-        Program.command(jcmd, Long.toString(member.program().pid()), "Thread.print", "-e")
-            .run(BOUND)
-            .output();
     return ALLOCATED
-        .matcher(threads)
+        .matcher(member.threads())
         .results()
         .mapToLong(found -> Long.parseLong(found.group(1)) << (10 * "BKM".indexOf(found.group(2))))
         .sum();

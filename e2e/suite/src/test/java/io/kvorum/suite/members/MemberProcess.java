@@ -160,6 +160,14 @@ public final class MemberProcess extends LocalMember {
         .start();
   }
 
+  /// A dump of its threads, with what each has allocated.
+  String threads() {
+    String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+    return Program.command(jcmd, Long.toString(program().pid()), "Thread.print", "-e")
+        .run(START_BOUND)
+        .output();
+  }
+
   /// Waits until it says that it serves, which takes a leader, and until its client port is open: a
   /// moment later, where it says so on another one.
   public void awaitHealthy() {
