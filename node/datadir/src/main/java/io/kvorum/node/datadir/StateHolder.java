@@ -5,6 +5,7 @@ import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.NamedRecord;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.net.limits.HeapBudget;
@@ -19,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,15 +47,20 @@ public final class StateHolder {
     this.directory = new StateDirectory(directory);
     this.settings = settings.withMaxOpenFiles(OpenFiles.ofProcess().share());
     this.onFailure = onFailure;
-    this.current = open(this.directory.newest(), onFailure);
+    this.current =
+        open(this.directory.newest(), onFailure, store -> load(store, settings.recentBytes()));
   }
 
-  private Opened open(Path path, Consumer<StoreFailure> listener) {
+  private static KvStateMachine load(KvStore store, int cacheBytes) {
+    return KvStateMachine.open(
+        store, ApplyBounds.within(HeapBudget.OF_PROCESS.applyBytes(), cacheBytes));
+  }
+
+  private Opened open(
+      Path path, Consumer<StoreFailure> listener, Function<KvStore, KvStateMachine> load) {
     RocksStore store = RocksStore.open(path, settings, listener);
-    var bounds = ApplyBounds.within(HeapBudget.OF_PROCESS.applyBytes(), settings.recentBytes());
     try {
-      return new Opened(
-          new SecureRandom().nextLong(), path, store, KvStateMachine.open(store, bounds));
+      return new Opened(new SecureRandom().nextLong(), path, store, load.apply(store));
     } catch (RuntimeException | Error unusable) {
       store.close();
       throw unusable;
@@ -83,7 +90,7 @@ public final class StateHolder {
   /// Opens a received state, reads its position and members, and closes it. Damage in it does not
   /// stop this member.
   public Content inspect(Path received) {
-    Opened opened = open(received, _ -> {});
+    Opened opened = open(received, _ -> {}, store -> load(store, 0));
     try (ReadView view = opened.kv().view()) {
       return new Content(opened.kv().appliedIndex(), opened.kv().appliedTerm(), cluster(view));
     } finally {
@@ -96,10 +103,10 @@ public final class StateHolder {
   public record Content(long appliedIndex, long appliedTerm, Cluster cluster) {}
 
   /// Switches to a received state at a position. The old state stays open until [#retireReplaced].
-  /// The log must be reset; see [#logFollows].
+  /// The log must be reset; see [#logFollows]. Only the thread that applies entries may call it.
   public synchronized Opened replaceBy(Path received, LogPosition position) {
     replaced.add(current);
-    current = open(directory.install(received, position), onFailure);
+    current = open(directory.install(received, position), onFailure, current.kv()::replacedBy);
     return current;
   }
 

@@ -8,10 +8,13 @@ import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.kv.store.StoredVersion;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
 import io.kvorum.testkit.Await;
+import java.lang.management.BufferPoolMXBean;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -80,11 +83,58 @@ final class StateHolderTest {
     home.close();
   }
 
+  /// A slow client holds a view of the old state, so no collection could free a cache of its own.
+  @Test
+  void replacedState_handsOverItsCache_withoutItsKeys() throws Exception {
+    var home =
+        new StateHolder(
+            Files.createDirectory(directory.resolve("state")),
+            StoreSettings.forMember(1 << 30, 1 << 30),
+            _ -> {});
+    StateHolder.Opened old = home.current();
+    old.store().checkpoint(directory.resolve("received"));
+    put(old.kv(), 1);
+    try (ReadView before = old.kv().view()) {
+      long directBytes = directBytes();
+      KvStateMachine kv = home.replaceBy(directory.resolve("received"), new LogPosition(1, 0)).kv();
+      try (ReadView empty = kv.view()) {
+        assertThat(firstByte(empty)).isNull();
+      }
+      put(kv, 2);
+
+      assertThat(directBytes() - directBytes).as("new direct memory").isLessThan(KEYS_A_TIME * 500);
+      assertThat(firstByte(before)).isEqualTo((byte) 1);
+      try (ReadView after = kv.view()) {
+        assertThat(firstByte(after)).isEqualTo((byte) 2);
+      }
+    }
+    old.store().close();
+    home.close();
+  }
+
+  private static long directBytes() {
+    return ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
+        .filter(pool -> pool.getName().equals("direct"))
+        .mapToLong(BufferPoolMXBean::getMemoryUsed)
+        .sum();
+  }
+
+  private static @Nullable Byte firstByte(ReadView view) {
+    StoredVersion found = view.present().get(Bytes.utf8("k1"));
+    return found == null ? null : found.value().array()[0];
+  }
+
   private static void put(KvStateMachine kv) {
+    put(kv, 0);
+  }
+
+  private static void put(KvStateMachine kv, int firstByte) {
+    var value = new byte[1_000];
+    value[0] = (byte) firstByte;
     List<Committed> entries = new ArrayList<>();
     for (int i = 1; i <= KEYS_A_TIME; i++) {
       long index = kv.appliedIndex() + i;
-      Command put = Command.Put.of(Bytes.utf8("k" + index), Bytes.wrap(new byte[1_000]));
+      Command put = Command.Put.of(Bytes.utf8("k" + index), Bytes.wrap(value));
       entries.add(new Committed.CommandEntry(index, 1, CommandCodec.encode(index, put)));
     }
     kv.apply(entries).view().close();

@@ -7,11 +7,19 @@ import io.kvorum.node.core.kv.store.RecentVersions;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import io.kvorum.testkit.Seeds;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadInfo;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class RecentVersionsTest {
+  private static final int HITS = 20_000;
+
   private static StoredVersion put(RecentVersions cache, Bytes key, long revision, int bytes) {
     var version = new StoredVersion(revision, 0, 1, 1, 0, Bytes.utf8("v".repeat(bytes)));
     cache.put(key, Rows.live(version, bytes), 8);
@@ -45,6 +53,56 @@ final class RecentVersionsTest {
             }
           }
         });
+  }
+
+  /// The ring is small and the sizes vary, so the writer overwrites what the reader is copying.
+  @Test
+  void reader_neverDelaysTheWriter_andFindsOnlyWholeVersions() {
+    var cache = new RecentVersions(64 << 10);
+    var key = Bytes.utf8("key");
+    List<byte[]> rows =
+        IntStream.range(1, 16)
+            .mapToObj(n -> new StoredVersion(n, 0, 1, 1, 0, Bytes.utf8(value(n))))
+            .map(version -> Rows.live(version, version.valueLength()))
+            .toList();
+    var hits = new AtomicInteger();
+    var reader =
+        CompletableFuture.runAsync(() -> {
+          while (hits.get() < 2 * HITS) {
+            StoredVersion found = cache.find(key);
+            if (found != null) {
+              assertThat(found.value()).isEqualTo(Bytes.utf8(value((int) found.mod())));
+              hits.incrementAndGet();
+            }
+          }
+        });
+    long stops = 0;
+    // The first round loads the classes, which takes locks too.
+    for (int goal : new int[] {HITS, 2 * HITS}) {
+      long before = stopsOfThisThread();
+      for (int i = 0; hits.get() < goal && !reader.isDone(); i++) {
+        cache.remove(key);
+        cache.put(key, rows.get(i % rows.size()), 0);
+        for (int spins = i % 256; spins > 0; spins--) {
+          Thread.onSpinWait();
+        }
+      }
+      stops = stopsOfThisThread() - before;
+    }
+    cache.put(key, rows.getFirst(), 0);
+
+    reader.join();
+    assertThat(stops).as("times that the writer waited").isZero();
+  }
+
+  private static String value(int revision) {
+    return Integer.toHexString(revision).repeat(1_000 * revision);
+  }
+
+  private static long stopsOfThisThread() {
+    ThreadInfo thread =
+        ManagementFactory.getThreadMXBean().getThreadInfo(Thread.currentThread().threadId());
+    return thread.getBlockedCount() + thread.getWaitedCount();
   }
 
   @Test

@@ -11,6 +11,7 @@ import io.kvorum.node.core.kv.read.PresentKeys;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.CompactionProgress;
 import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.RecentVersions;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import java.nio.ByteBuffer;
@@ -48,7 +49,7 @@ public final class HistoryImport {
             KeyCounts.read(store.latest()),
             AppliedState.INITIAL,
             BOUNDS,
-            new ReadAhead(store, BOUNDS));
+            new ReadAhead(store, BOUNDS, new RecentVersions(BOUNDS.cacheBytes())));
     workspace.loadInto(loader);
   }
 

@@ -11,6 +11,7 @@ import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.PartialEntry;
+import io.kvorum.node.core.kv.store.RecentVersions;
 import io.kvorum.node.core.kv.store.WouldWaitException;
 import java.util.List;
 
@@ -39,10 +40,10 @@ public final class KvStateMachine {
   private KeyCounts counts;
   private Accounts accounts;
 
-  private KvStateMachine(KvStore store, ApplyBounds bounds) {
+  private KvStateMachine(KvStore store, ApplyBounds bounds, RecentVersions recent) {
     this.store = store;
     this.bounds = bounds;
-    readAhead = new ReadAhead(store, bounds);
+    readAhead = new ReadAhead(store, bounds, recent);
     KvStore.Reader reader = store.latest();
     state = AppliedState.read(reader);
     FeatureLevelException.check(state.featureLevel());
@@ -60,12 +61,23 @@ public final class KvStateMachine {
   ///
   /// @throws FeatureLevelException if the store was written by a newer program
   public static KvStateMachine open(KvStore store, ApplyBounds bounds) {
-    var kv = new KvStateMachine(store, bounds);
+    return open(store, bounds, new RecentVersions(bounds.cacheBytes()));
+  }
+
+  private static KvStateMachine open(KvStore store, ApplyBounds bounds, RecentVersions recent) {
+    var kv = new KvStateMachine(store, bounds, recent);
     PartialEntry entry = PartialEntry.read(store.latest());
     if (entry != null) {
       kv.finish(entry);
     }
     return kv;
+  }
+
+  /// Loads the state that replaces this one. It takes over the cache, whose memory only a
+  /// collection could free. This state machine must not be used any more, but its views stay valid.
+  public KvStateMachine replacedBy(KvStore next) {
+    readAhead.recent.clear();
+    return open(next, bounds, readAhead.recent);
   }
 
   private void finish(PartialEntry entry) {

@@ -92,10 +92,10 @@ public final class ReadAhead {
   /// The slow reads that have earned their credit.
   private volatile long slowReads;
 
-  ReadAhead(KvStore store, ApplyBounds bounds) {
+  ReadAhead(KvStore store, ApplyBounds bounds, RecentVersions recent) {
     this.store = store;
     maxBytes = bounds.writeBytes();
-    recent = new RecentVersions(bounds.cacheBytes());
+    this.recent = recent;
   }
 
   /// Sets what is called when a further reader may find work.

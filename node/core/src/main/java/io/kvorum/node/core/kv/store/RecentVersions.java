@@ -3,10 +3,12 @@ package io.kvorum.node.core.kv.store;
 import io.kvorum.node.core.kv.model.Bytes;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.concurrent.locks.StampedLock;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// A write-through cache of the newest versions of recently written keys. Thread-safe.
+/// A write-through cache of the newest versions of recently written keys. Only the applier changes
+/// it and makes views. Any thread may look up a key.
 ///
 /// Invariant: whenever the applier reads or makes a view, each cached version is the newest of its
 /// key. So a view may use those that were cached before it was made.
@@ -14,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// The entries are in a ring outside the heap, where no collection copies them. New ones overwrite
 /// the oldest. A key's next version takes the place of its last one if it fits, so few keys take
 /// little memory.
+///
+/// Readers take no lock, so they never delay the applier or each other. A lookup that overlaps a
+/// change finds nothing, and its caller reads the store.
 ///
 /// ```
 /// entry: its room (4) | its number (8) | the key's length (4) | the row's length (4) | key | row
@@ -32,6 +37,7 @@ public final class RecentVersions {
 
   private static final int SLOTS_PER_BUCKET = 8;
 
+  private final StampedLock changes = new StampedLock();
   private final int chunkBytes;
   private final @Nullable ByteBuffer[] chunks;
 
@@ -41,7 +47,8 @@ public final class RecentVersions {
 
   private final long[] positions;
 
-  /// The position of the next entry. It only grows, and begins so high that 0 is overwritten.
+  /// The position of the next entry. It grows until [#clear], and begins so high that 0 is
+  /// overwritten.
   private long end;
 
   private long lastNumber;
@@ -61,15 +68,16 @@ public final class RecentVersions {
     chunks = new ByteBuffer[capacityBytes / chunkBytes];
     hashes = new int[(capacityBytes / BYTES_PER_SLOT / SLOTS_PER_BUCKET + 1) * SLOTS_PER_BUCKET];
     positions = new long[hashes.length];
-    end = (chunks.length + 1L) * chunkBytes;
+    clear();
   }
 
   /// Caches a version that the store has just taken.
   ///
   /// @param row as [Rows#live] encodes it
   /// @param growthBytes by how much the key's next rows may be longer
-  public synchronized void put(Bytes key, byte[] row, int growthBytes) {
+  public void put(Bytes key, byte[] row, int growthBytes) {
     int hash = hash(key);
+    long stamp = changes.writeLock();
     int slot = slot(hash);
     int bytes = KEY_AT + key.length() + row.length;
     long position = positions[slot];
@@ -87,18 +95,29 @@ public final class RecentVersions {
           .put(at + KEY_AT, key.array())
           .put(at + KEY_AT + key.length(), row);
     }
+    changes.unlockWrite(stamp);
   }
 
   /// Forgets a key that the store has just deleted.
-  public synchronized void remove(Bytes key) {
+  public void remove(Bytes key) {
     int hash = hash(key);
     int slot = slot(hash);
     if (hashes[slot] == hash) {
+      long stamp = changes.writeLock();
       positions[slot] = 0;
+      changes.unlockWrite(stamp);
     }
   }
 
-  public synchronized View view() {
+  /// Forgets all keys, so that another state can use the memory. Earlier views find nothing more.
+  public void clear() {
+    long stamp = changes.writeLock();
+    Arrays.fill(positions, 0);
+    end = (chunks.length + 1L) * chunkBytes;
+    changes.unlockWrite(stamp);
+  }
+
+  public View view() {
     long maxNumber = lastNumber;
     return key -> find(key, maxNumber);
   }
@@ -108,22 +127,28 @@ public final class RecentVersions {
     return find(key, Long.MAX_VALUE);
   }
 
-  private synchronized @Nullable StoredVersion find(Bytes key, long maxNumber) {
+  /// During a change, anything that it reads may be garbage. So it validates a position before it
+  /// follows it, a length before it allocates it, and the bytes before it parses them.
+  private @Nullable StoredVersion find(Bytes key, long maxNumber) {
     int hash = hash(key);
+    long stamp = changes.tryOptimisticRead();
     int slot = slot(hash);
-    if (hashes[slot] != hash || !isPresent(positions[slot])) {
+    long position = positions[slot];
+    if (hashes[slot] != hash || !isPresent(position) || !changes.validate(stamp)) {
       return null;
     }
-    ByteBuffer chunk = chunk(positions[slot]);
-    int at = offset(positions[slot]);
-    var found = new byte[chunk.getInt(at + KEY_LENGTH_AT)];
-    chunk.get(at + KEY_AT, found);
-    if (chunk.getLong(at + NUMBER_AT) > maxNumber || !Arrays.equals(found, key.array())) {
+    ByteBuffer chunk = chunk(position);
+    int at = offset(position);
+    int rowLength = chunk.getInt(at + ROW_LENGTH_AT);
+    if (chunk.getLong(at + NUMBER_AT) > maxNumber
+        || chunk.getInt(at + KEY_LENGTH_AT) != key.length()
+        || !changes.validate(stamp)) {
       return null;
     }
-    var row = new byte[chunk.getInt(at + ROW_LENGTH_AT)];
-    chunk.get(at + KEY_AT + found.length, row);
-    return Rows.live(row);
+    var found = new byte[key.length()];
+    var row = new byte[rowLength];
+    chunk.get(at + KEY_AT, found).get(at + KEY_AT + found.length, row);
+    return changes.validate(stamp) && Arrays.equals(found, key.array()) ? Rows.live(row) : null;
   }
 
   private static int hash(Bytes key) {
