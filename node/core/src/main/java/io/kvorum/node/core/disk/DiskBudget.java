@@ -19,8 +19,13 @@ public final class DiskBudget {
 
   private static final long MAX_MARGIN_BYTES = 512 << 20;
 
-  /// Within this time, a running voter reports its disk, with the effect of a deletion.
-  private static final long REPORT_NANOS = 5_000_000_000L;
+  /// Within this many periods, a running voter reports its disk, with the effect of a deletion.
+  private static final int REPORT_PERIODS = 5;
+
+  /// A write reaches the disk within this time. The next report then shows it.
+  private static final long WRITE_MILLIS = 1_000;
+
+  private static final long TICK_MILLIS = 100;
 
   /// A deletion writes each key to LIVE, VERSIONS, LEASE_KEYS and HISTORY.
   private static final int ROWS_PER_DELETION = 4;
@@ -29,6 +34,11 @@ public final class DiskBudget {
   private static final long MIN_DELETION_BYTES = 64 << 10;
 
   private final MemberId self;
+  private final long periodMillis;
+
+  /// How long a report counts.
+  private final long reportNanos;
+
   private final Map<MemberId, Report> reports = new TreeMap<>();
   private Disk cluster = Disk.PLENTY;
   private long deletionBytes = cluster.deletionBytes();
@@ -40,7 +50,7 @@ public final class DiskBudget {
   /// The space that the deletion of all keys would take.
   private long allKeysBytes;
 
-  /// The charges for deletions in this period of [#REPORT_NANOS], and in the one before.
+  /// The charges for deletions in this period of [#reportNanos], and in the one before.
   private Charges charges = new Charges();
 
   private Charges earlierCharges = new Charges();
@@ -105,12 +115,6 @@ public final class DiskBudget {
       return totalBytes / 5 * 2;
     }
 
-    /// What clients may store in a tick of 100 ms. A write takes space in the log and in the state,
-    /// and shows in reports within 20 ticks. It is positive unless the disk is short.
-    public long bytesPerTick(int members) {
-      return Math.ceilDiv(spareBytes() + 1, 40L * members);
-    }
-
     /// The largest input of a RocksDB compaction. If all retained data fits, so does any output.
     public long compactionBytes(long retainedBytes) {
       long room = freeBytes - Math.min(flushBytes(), freeBytes / 4);
@@ -129,8 +133,11 @@ public final class DiskBudget {
     }
   }
 
-  public DiskBudget(MemberId self) {
+  /// @param periodMillis the time between two reports of a voter
+  public DiskBudget(MemberId self, long periodMillis) {
     this.self = self;
+    this.periodMillis = periodMillis;
+    this.reportNanos = REPORT_PERIODS * periodMillis * 1_000_000;
   }
 
   /// Takes what a peer has reported as its [#own] disk.
@@ -142,7 +149,7 @@ public final class DiskBudget {
   ///
   /// @param keyBytes the size of the current keys, without their values
   public synchronized void measured(Disk disk, long keyBytes, Membership members, long nanos) {
-    if (nanos / REPORT_NANOS != nowNanos / REPORT_NANOS) {
+    if (nanos / reportNanos != nowNanos / reportNanos) {
       earlierCharges = charges;
       charges = new Charges();
     }
@@ -188,7 +195,7 @@ public final class DiskBudget {
 
   private boolean isHeard(MemberId member) {
     Report report = reports.get(member);
-    return report != null && nowNanos - report.nanos() < REPORT_NANOS;
+    return report != null && nowNanos - report.nanos() < reportNanos;
   }
 
   /// This member's disk, as measured.
@@ -204,6 +211,14 @@ public final class DiskBudget {
   /// The cluster's space for new data. It is known only while the member [#hearsQuorum].
   public synchronized Disk cluster() {
     return forNewData(cluster);
+  }
+
+  /// What each member's clients may store in a tick of 100 ms. A write takes space in the log and
+  /// in the state, and the space must last until reports show it. It is positive unless the
+  /// [#cluster]'s disk is short.
+  public synchronized long bytesPerTick() {
+    long unreportedTicks = (WRITE_MILLIS + periodMillis) / TICK_MILLIS;
+    return Math.ceilDiv(cluster().spareBytes() + 1, 2 * unreportedTicks * voters);
   }
 
   /// A full store must have room to be emptied. A large one may have to be emptied in parts.

@@ -103,8 +103,13 @@ public final class Health {
   public Health(MemberId self, long session, long tickMillis) {
     this.self = self;
     this.session = session;
-    this.periodMillis = Math.max(PERIOD_MILLIS, 4 * tickMillis);
+    this.periodMillis = periodMillis(tickMillis);
     this.escalation = new Escalation(tickMillis);
+  }
+
+  /// The time between two reports of a voter.
+  public static long periodMillis(long tickMillis) {
+    return Math.max(PERIOD_MILLIS, 4 * tickMillis);
   }
 
   /// Takes a peer's report, with its time of arrival on the clock of the [Readings].

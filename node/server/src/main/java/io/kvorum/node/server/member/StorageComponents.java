@@ -1,6 +1,7 @@
 package io.kvorum.node.server.member;
 
 import io.kvorum.node.core.disk.DiskBudget;
+import io.kvorum.node.core.health.Health;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.datadir.StateHolder;
 import io.kvorum.node.server.config.MemberConfig;
@@ -30,7 +31,10 @@ final class StorageComponents {
             .onDisk(DiskReserve.diskOf(config.directories().state()), reserve);
     stateHolder = new StateHolder(config.directories().state(), settings, failed::accept);
     recovered = recover(config, stateHolder, reserve);
-    budget = new DiskBudget(new MemberId(config.identity().memberId()));
+    budget =
+        new DiskBudget(
+            new MemberId(config.identity().memberId()),
+            Health.periodMillis(config.timing().tickMillis()));
     disk = new MemberDisk(config.directories(), stateHolder, reserve, budget);
     views = new LatestView(stateHolder.current().kv().view());
   }

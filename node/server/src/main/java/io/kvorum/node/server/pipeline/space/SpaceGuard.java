@@ -364,7 +364,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
     int members = Math.max(1, raft.cluster().membership().voters().size());
     var allowance =
         new Allowance(
-            disk.bytesPerTick(members),
+            budget.bytesPerTick(),
             relief.burstBytes() / members,
             relief.bytesPerSecond() * seconds,
             members);

@@ -53,7 +53,7 @@ final class PeerClientTest {
           stage,
           new PeerChannels(loops.group(), loop, Optional.empty()),
           new MemberCounters(),
-          new DiskBudget(FOLLOWER),
+          new DiskBudget(FOLLOWER, 1_000),
           () -> {},
           _ -> false);
   private final PeerClient client =

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.core.disk.DiskBudget;
 import io.kvorum.node.core.disk.DiskBudget.Disk;
+import io.kvorum.node.core.health.Health;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
 import io.kvorum.testkit.Seeds;
@@ -13,8 +14,8 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/// One to five voters, each with a [DiskBudget] and a [SpaceAlarm]. Reports come once a second, and
-/// a write reaches the disks up to a second after its admission.
+/// One to five voters, each with a [DiskBudget] and a [SpaceAlarm]. Reports usually come once a
+/// second, and a write reaches the disks up to a second after its admission.
 final class DiskSimulationTest {
   private static final long MEBIBYTE = 1 << 20;
   private static final long TOTAL = 8_192 * MEBIBYTE;
@@ -55,7 +56,7 @@ final class DiskSimulationTest {
           world.voters.getFirst().freeBytes = random.nextLong(135, 500) * MEBIBYTE;
           world.voters.getLast().runs = false;
           world.settle();
-          assertThat(world.running()).allMatch(voter -> voter.budget.cluster().bytesPerTick(3) > 0);
+          assertThat(world.running()).allMatch(voter -> voter.budget.bytesPerTick() > 0);
         });
   }
 
@@ -68,7 +69,7 @@ final class DiskSimulationTest {
           world.shrinkDisksAndStopAMinority();
           for (int tick = 0; tick < 1_500; tick++) {
             for (Voter voter : world.running()) {
-              long allowed = voter.budget.cluster().bytesPerTick(world.voters.size());
+              long allowed = voter.budget.bytesPerTick();
               world.write(allowed > 0 ? 2 * Math.clamp(allowed, MEBIBYTE / 4, 4 * MEBIBYTE) : 0);
             }
             world.tick();
@@ -82,6 +83,27 @@ final class DiskSimulationTest {
               .forEach(voter -> voter.freeBytes = TOTAL);
           world.settle();
           assertThat(world.running()).allMatch(voter -> voter.action == SpaceAlarm.Action.END);
+        });
+  }
+
+  /// With `--heartbeat-interval=3000`, a voter reports every twelve seconds.
+  @Test
+  void rareReports_stillPaceTheWriters() {
+    Seeds.forEach(
+        SEEDS / 10,
+        random -> {
+          var world = new World(random, 3, MEBIBYTE, 3_000);
+          // The writers' member has room, so it knows of the shortage only from reports.
+          world.voters.stream().skip(1).forEach(voter -> voter.freeBytes = 2_000 * MEBIBYTE);
+          world.settle();
+          DiskBudget budget = world.voters.getFirst().budget;
+          for (int tick = 0; tick < 6_000; tick++) {
+            assertThat(budget.hearsQuorum()).isTrue();
+            world.write(2 * 3 * Math.max(0, budget.bytesPerTick()));
+            world.tick();
+          }
+          long marginBytes = budget.own().marginBytes();
+          assertThat(world.quorumFreeBytes()).isBetween(marginBytes / 2, 2 * marginBytes);
         });
   }
 
@@ -129,9 +151,9 @@ final class DiskSimulationTest {
     long freeBytes = TOTAL;
     boolean runs = true;
 
-    Voter(MemberId id) {
+    Voter(MemberId id, long periodMillis) {
       this.id = id;
-      budget = new DiskBudget(id);
+      budget = new DiskBudget(id, periodMillis);
     }
   }
 
@@ -141,15 +163,22 @@ final class DiskSimulationTest {
     final List<Voter> voters;
     final long keyBytes;
     private final long[] landingBytes = new long[10];
+    private final int reportTicks;
     private int tick;
 
     World(RandomGenerator random, int size, long keyBytes) {
+      this(random, size, keyBytes, 100);
+    }
+
+    World(RandomGenerator random, int size, long keyBytes, long heartbeatMillis) {
+      long periodMillis = Health.periodMillis(heartbeatMillis);
+      reportTicks = (int) (periodMillis / 100);
       this.random = random;
       this.keyBytes = keyBytes;
       members =
           new Membership(
               LongStream.rangeClosed(1, size).mapToObj(MemberId::new).toList(), List.of());
-      voters = members.voters().stream().map(Voter::new).toList();
+      voters = members.voters().stream().map(id -> new Voter(id, periodMillis)).toList();
       settle();
     }
 
@@ -178,7 +207,7 @@ final class DiskSimulationTest {
     }
 
     void settle() {
-      IntStream.range(0, random.nextInt(70, 120)).forEach(_ -> tick());
+      IntStream.range(0, random.nextInt(7 * reportTicks, 12 * reportTicks)).forEach(_ -> tick());
     }
 
     void tick() {
@@ -187,7 +216,7 @@ final class DiskSimulationTest {
         voter.freeBytes = Math.max(0, voter.freeBytes - landingBytes[tick % 10]);
         voter.budget.measured(new Disk(voter.freeBytes, TOTAL), keyBytes, members, now);
         voter.action = voter.alarm.step(now, 0, voter.budget);
-        if (tick % 10 == voter.id.value()) {
+        if (tick % reportTicks == voter.id.value()) {
           voters.forEach(peer -> peer.budget.reported(voter.id, voter.budget.own(), now));
         }
       }

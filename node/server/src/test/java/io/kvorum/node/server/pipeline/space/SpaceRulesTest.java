@@ -119,7 +119,7 @@ final class SpaceRulesTest {
   /// The only member's margin is 100 bytes.
   private static DiskBudget disk(long free) {
     var self = new MemberId(1);
-    var budget = new DiskBudget(self);
+    var budget = new DiskBudget(self, 1_000);
     budget.measured(new Disk(free, 800), 0, new Membership(List.of(self), List.of()), 0);
     return budget;
   }
