@@ -56,6 +56,7 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
   private final Parts parts;
   private final @Nullable AuditLog audit;
   private final RaftStatus raft;
+  private final StoreProbe store;
   private final MemberCounters counters = new MemberCounters();
   private final PageCounts pageCounts = new PageCounts();
 
@@ -82,6 +83,7 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
     this.config = config;
     this.raft = raft;
     this.parts = parts;
+    this.store = new StoreProbe(parts.views());
     this.audit = AuditLog.of(config.audit());
   }
 
@@ -273,27 +275,21 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
   @Override
   public CompletableFuture<Probe> probe(boolean linearizable) {
     if (!linearizable || readsAlone) {
-      return CompletableFuture.completedFuture(probeLocally());
+      return store.run();
     }
-    var probe = new CompletableFuture<Probe>();
+    var read = new CompletableFuture<Answer>();
     submit(
         new Request.Read(
             new PendingCall() {
               @Override
               protected void answered(Answer answer) {
-                probe.complete(
-                    answer instanceof Answer.Rejected rejected
-                        ? new Probe.Unhealthy(ApiErrors.of(rejected).text())
-                        : probeLocally());
+                read.complete(answer);
               }
             }));
-    return probe;
-  }
-
-  private Probe probeLocally() {
-    try (ReadView view = retainView()) {
-      return view.keys() >= 0 ? new Probe.Healthy() : new Probe.Unhealthy("no keys");
-    }
+    return read.thenCompose(answer ->
+        answer instanceof Answer.Rejected rejected
+            ? CompletableFuture.completedFuture(new Probe.Unhealthy(ApiErrors.of(rejected).text()))
+            : store.run());
   }
 
   @Override
