@@ -76,6 +76,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -375,6 +376,53 @@ class AuthTest {
         node.awaitOpen();
         assertThat(get(node, token, "k", true)).isEqualTo("OK");
       }
+    }
+  }
+
+  /// A restore starts a new log, which may never reach the index in an older token. The members
+  /// would wait longer than this client, and it would never learn that it must log in again.
+  @Test
+  void tokenOfALongerLog_isRejectedBeforeTheClientsDeadline() throws Exception {
+    String old = tokenOfALongerLog(new TokenSpec.Simple());
+    try (var cluster =
+            LocalCluster.of(directory, 3).withRequestTimeout(LocalCluster.BOUND).start();
+        var timer = Executors.newSingleThreadScheduledExecutor();
+        var deadline = Context.current().withDeadlineAfter(30, TimeUnit.SECONDS, timer)) {
+      enable(cluster.node(1));
+      for (LocalCluster.Node node : cluster.nodes()) {
+        Await.until(
+            "auth is enabled", LocalCluster.BOUND, () -> get(node, "", "k", true).equals(NOBODY));
+        assertThat(deadline.call(() -> put(node, old, "k"))).isEqualTo(BAD_TOKEN);
+        assertThat(deadline.call(() -> get(node, old, "k", true))).isEqualTo(BAD_TOKEN);
+        assertThat(deadline.call(() -> watch(node, old, "k"))).endsWith("invalid auth token");
+        assertThat(put(node, signIn(node, old, "user", "user"), "k")).isEqualTo("OK");
+      }
+    }
+  }
+
+  /// As on etcd, it needs only a signature and a user.
+  @Test
+  void signedTokenOfALongerLog_staysValid() throws Exception {
+    Path secret = Files.writeString(directory.resolve("secret"), "secret");
+    var tokens = TokenSpec.parse("jwt,sign-method=HS256,priv-key=" + secret);
+    String old = tokenOfALongerLog(tokens);
+    var settings = new AuthSettings(tokens, TokenSpec.DEFAULT_TTL, 4, false);
+    try (var cluster = LocalCluster.of(directory, 1).withAuth(settings).start()) {
+      enable(cluster.node(1));
+      assertThat(put(cluster.node(1), old, "k")).isEqualTo("OK");
+      assertThat(watch(cluster.node(1), old, "k")).isEqualTo("true false 0 ");
+    }
+  }
+
+  private String tokenOfALongerLog(TokenSpec tokens) {
+    var settings = new AuthSettings(tokens, TokenSpec.DEFAULT_TTL, 4, false);
+    try (var cluster = LocalCluster.of(directory.resolve("old"), 1).withAuth(settings).start()) {
+      LocalCluster.Node node = cluster.node(1);
+      for (int i = 0; i < 100; i++) {
+        var _ = auth(node, "").roleAdd(AuthRoleAddRequest.newBuilder().setName("r" + i).build());
+      }
+      enable(node);
+      return signIn(node, "user", "user");
     }
   }
 

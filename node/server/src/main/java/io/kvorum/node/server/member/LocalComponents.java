@@ -95,7 +95,7 @@ final class LocalComponents {
       authentication =
           new Authentication(
               storage.views,
-              memory,
+              backend,
               config.auth(),
               timing.requestTimeoutMillis(),
               view.appliedIndex(),

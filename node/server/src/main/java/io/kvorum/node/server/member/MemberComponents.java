@@ -97,6 +97,7 @@ final class MemberComponents {
         () -> {
           heap.poll();
           pipeline.logTrimmer.poll();
+          local.authentication.table().sweep();
         });
     Runnable ticked = ticker.get();
     local.raftStage.start(
@@ -145,7 +146,7 @@ final class MemberComponents {
         () -> {
           peers.network.keepAlive();
           local.hub.sweep();
-          local.authentication.sweep();
+          local.authentication.sweepWaitingCalls();
           peers.tokenPoll.readAll();
           archive.poll();
           peers.comparison.poll();

@@ -3,14 +3,23 @@ package io.kvorum.node.server.pipeline;
 import io.grpc.Context;
 import io.kvorum.node.core.kv.apply.Applied;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.replica.Answer;
+import io.kvorum.node.core.replica.Request;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
-/// Calls that wait, with a timeout, until this member's state has applied an index.
+/// Calls that wait, with a timeout, until this member's state has applied an index that is said to
+/// be committed.
+///
+/// The index may be of another log, such as that before a restore, and then never comes. So a wait
+/// also ends with a linearizable read that began after it: the state then has everything that was
+/// committed. One read at a time serves all waiting calls. A read that fails ends no wait.
 public final class StateWaiters implements StateObserver {
   /// More than a briefly lagging member needs. Further calls continue without waiting.
   private static final int MAX_WAITING = 10_000;
@@ -18,23 +27,38 @@ public final class StateWaiters implements StateObserver {
   private final long timeoutNanos;
   private final LongSupplier nanoTime;
   private final LongSupplier currentProgress;
+  private final Consumer<Request> raft;
   private final PriorityQueue<Wait> waiting =
       new PriorityQueue<>(Comparator.comparingLong(Wait::goal));
   private volatile boolean any;
 
-  private record Wait(long goal, long deadlineNanos, Runnable resume) {}
+  /// How many reads have begun, and whether the last one still waits for its answer.
+  private long reads;
+
+  private boolean isReading;
+
+  /// @param earlierReads how many reads began before the wait, and so prove nothing about it
+  private record Wait(long goal, long deadlineNanos, long earlierReads, Runnable resume) {}
 
   /// @param currentProgress returns the progress that a waiting call would see now
-  public StateWaiters(long timeoutNanos, LongSupplier nanoTime, LongSupplier currentProgress) {
+  /// @param raft takes the linearizable reads
+  public StateWaiters(
+      long timeoutNanos,
+      LongSupplier nanoTime,
+      LongSupplier currentProgress,
+      Consumer<Request> raft) {
+    this.raft = raft;
     this.timeoutNanos = timeoutNanos;
     this.nanoTime = nanoTime;
     this.currentProgress = currentProgress;
   }
 
-  /// Runs `resume` when the state reaches the goal, or after the timeout. If the current call is
-  /// cancelled first, it drops `resume`, whose memory nothing counts any more.
+  /// Runs `resume` when the state reaches the goal or is known to be current, or after the timeout.
+  /// If the current call is cancelled first, it drops `resume`, whose memory nothing counts any
+  /// more.
   public void until(long goal, Runnable resume) {
     if (currentProgress.getAsLong() < goal && maybeWait(goal, resume)) {
+      maybeRead();
       return;
     }
     resume.run();
@@ -52,8 +76,39 @@ public final class StateWaiters implements StateObserver {
         new Wait(
             goal,
             nanoTime.getAsLong() + timeoutNanos,
+            reads,
             () -> Objects.requireNonNull(kept.get()).run()));
     return true;
+  }
+
+  private void maybeRead() {
+    long number;
+    synchronized (this) {
+      if (isReading || waiting.isEmpty()) {
+        return;
+      }
+      isReading = true;
+      number = ++reads;
+    }
+    raft.accept(
+        new Request.Read(
+            new PendingCall() {
+              @Override
+              protected void answered(Answer answer) {
+                readEnded(number, answer instanceof Answer.ReadReady);
+              }
+            }));
+  }
+
+  /// After a failure the next sweep reads again, because an immediate read would fail too.
+  private void readEnded(long number, boolean isCurrent) {
+    synchronized (this) {
+      isReading = false;
+    }
+    if (isCurrent) {
+      resumeIf(wait -> wait.earlierReads() < number);
+      maybeRead();
+    }
   }
 
   @Override
@@ -81,23 +136,21 @@ public final class StateWaiters implements StateObserver {
     released.forEach(Runnable::run);
   }
 
-  /// Resumes the calls that have timed out.
+  /// Resumes the calls that have timed out, and repeats a failed read for the others.
   public void sweep() {
-    if (!any) {
-      return;
-    }
-    var late = new ArrayList<Runnable>();
-    synchronized (this) {
+    if (any) {
       long now = nanoTime.getAsLong();
-      // A single pass, because the apply stage waits for this lock.
-      waiting.removeIf(wait -> {
-        boolean isLate = now - wait.deadlineNanos() >= 0;
-        if (isLate) {
-          late.add(wait.resume());
-        }
-        return isLate;
-      });
+      resumeIf(wait -> now - wait.deadlineNanos() >= 0);
+      maybeRead();
     }
-    late.forEach(Runnable::run);
+  }
+
+  private void resumeIf(Predicate<Wait> isOver) {
+    var over = new ArrayList<Runnable>();
+    synchronized (this) {
+      // A single pass, because the apply stage waits for this lock.
+      waiting.removeIf(wait -> isOver.test(wait) && over.add(wait.resume()));
+    }
+    over.forEach(Runnable::run);
   }
 }

@@ -3,7 +3,11 @@ package io.kvorum.node.server.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Context;
+import io.kvorum.node.core.replica.Answer;
+import io.kvorum.node.core.replica.Request;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /// Who waits too long goes on all the same, and nobody else with him.
@@ -11,11 +15,47 @@ final class StateWaitersTest {
 
   private static final long TIMEOUT_NANOS = 10;
 
+  private final ArrayDeque<Request> reads = new ArrayDeque<>();
   private long now;
+
+  /// The second call's index may have been committed after the first read got its own.
+  @Test
+  void read_endsOnlyTheWaitsThatBeganBeforeIt() {
+    var waits = new StateWaiters(TIMEOUT_NANOS, () -> now, () -> 0, reads::add);
+    var resumed = new ArrayList<String>();
+    for (String call : List.of("first", "second", "third")) {
+      waits.until(9, () -> resumed.add(call));
+    }
+
+    answerTheOnlyRead(new Answer.ReadReady());
+    assertThat(resumed).containsExactly("first");
+    answerTheOnlyRead(new Answer.ReadReady());
+    assertThat(resumed).containsExactlyInAnyOrder("first", "second", "third");
+    assertThat(reads).isEmpty();
+  }
+
+  /// The member may merely lag, and the call's token may be valid.
+  @Test
+  void failedRead_endsNoWait_andIsRepeated() {
+    var waits = new StateWaiters(TIMEOUT_NANOS, () -> now, () -> 0, reads::add);
+    var resumed = new ArrayList<String>();
+    waits.until(9, () -> resumed.add("call"));
+
+    answerTheOnlyRead(new Answer.TimedOut(Answer.Cause.UNKNOWN));
+    waits.sweep();
+    assertThat(resumed).isEmpty();
+    answerTheOnlyRead(new Answer.ReadReady());
+    assertThat(resumed).containsExactly("call");
+  }
+
+  private void answerTheOnlyRead(Answer answer) {
+    assertThat(reads).hasSize(1);
+    ((PendingCall) ((Request.Read) reads.remove()).caller()).answered(answer);
+  }
 
   @Test
   void callThatWaitsForAnIndex_isDroppedWhenItsClientLeaves() {
-    var waiters = new StateWaiters(0, () -> 0, () -> 0);
+    var waiters = new StateWaiters(0, () -> 0, () -> 0, reads::add);
     var resumed = new ArrayList<String>();
     waiters.until(9, () -> resumed.add("open"));
     try (var call = Context.current().withCancellation()) {
@@ -28,7 +68,7 @@ final class StateWaitersTest {
 
   @Test
   void sweep_letsGoOfThoseWhoAreLate_once() {
-    var waits = new StateWaiters(TIMEOUT_NANOS, () -> now, () -> 0);
+    var waits = new StateWaiters(TIMEOUT_NANOS, () -> now, () -> 0, reads::add);
     var gone = new ArrayList<Integer>();
     for (int i = 0; i < 100; i++) {
       int number = i;

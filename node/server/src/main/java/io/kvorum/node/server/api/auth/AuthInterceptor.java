@@ -40,7 +40,8 @@ import org.jspecify.annotations.Nullable;
 /// Identifies the caller for the handler, and enforces who may call each method according to
 /// [Methods].
 ///
-/// If another member issued the token and this member has not applied it yet, the call waits.
+/// If another member issued the token and this member has not applied it yet, the call waits. A
+/// token that is still unknown when the member has caught up is of another log, and is rejected.
 final class AuthInterceptor implements ServerInterceptor {
   private static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);

@@ -12,7 +12,6 @@ import io.kvorum.node.server.pipeline.StateObserver;
 import io.kvorum.node.server.pipeline.StateWaiters;
 import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.transport.http.HttpCall;
-import io.kvorum.node.transport.limits.ClientMemory;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -32,7 +31,7 @@ public final class Authentication implements AutoCloseable {
   /// @param drainsClients whether the member is degraded and drains its clients
   public Authentication(
       LatestView views,
-      ClientMemory memory,
+      Backend backend,
       AuthSettings settings,
       long timeoutMillis,
       long appliedIndex,
@@ -49,10 +48,11 @@ public final class Authentication implements AutoCloseable {
               new JwtTokens(jwt, JwtKeys.read(jwt), () -> System.currentTimeMillis() / 1_000);
         };
     long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
-    entries = new StateWaiters(timeoutNanos, System::nanoTime, table::processedIndex);
+    entries =
+        new StateWaiters(timeoutNanos, System::nanoTime, table::processedIndex, backend::submit);
     interceptor =
         new AuthInterceptor(
-            views, memory, tokens, table, settings, entries, drainsClients, isAudited);
+            views, backend.memory(), tokens, table, settings, entries, drainsClients, isAudited);
   }
 
   public TokenTable table() {
@@ -81,9 +81,8 @@ public final class Authentication implements AutoCloseable {
     return new AuthService(backend, admission, passwords, logins);
   }
 
-  /// Drops expired tokens and times out waiting calls. Call it about once a second.
-  public void sweep() {
-    table.sweep();
+  /// Times out the calls that wait for their token. Call it about once a second.
+  public void sweepWaitingCalls() {
     entries.sweep();
   }
 

@@ -2,6 +2,7 @@ package io.kvorum.node.server.api.auth;
 
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.apply.Applied;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Bytes;
@@ -12,7 +13,9 @@ import io.kvorum.node.proto.peer.TokenUse;
 import io.kvorum.node.proto.peer.TokenUses;
 import io.kvorum.node.server.api.auth.TokenProvider.Resolution;
 import io.kvorum.node.server.pipeline.StateObserver;
+import io.kvorum.node.transport.internals.CurrentExecutor;
 import io.kvorum.node.transport.logging.Protection;
+import io.netty.util.concurrent.SingleThreadEventExecutor;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.Duration;
@@ -71,7 +74,7 @@ public final class TokenTable implements StateObserver {
     volatile long appliedNanos;
 
     volatile long usedNanos;
-    long publishedUseNanos;
+    volatile long publishedUseNanos;
     long sequence;
 
     Entry(Outcome.Authenticated first, long longAgoNanos) {
@@ -214,22 +217,39 @@ public final class TokenTable implements StateObserver {
 
   // ---- Other members
 
-  /// Drops expired tokens, and publishes the uses of the others.
-  synchronized void sweep() {
+  /// Drops expired tokens, and publishes the uses of the others. Call it about once a second.
+  ///
+  /// It visits every token, so it must not delay Raft. It runs on no event loop, and takes the lock
+  /// for one token at a time, because the Raft loop needs that lock for logins and polls.
+  public void sweep() {
+    Invariant.check(
+        !(CurrentExecutor.orImmediate() instanceof SingleThreadEventExecutor),
+        "tokens are not swept on an event loop");
     long now = nanoTime.getAsLong();
     for (Entry entry : entries.values()) {
       if (entry.streams.get() > 0) {
         entry.usedNanos = now;
       }
-      if (isExpired(entry, now)) {
-        remove(entry);
-      } else if (entry.usedNanos != entry.publishedUseNanos
-          && now - entry.publishedUseNanos >= ttlNanos / PUBLICATIONS_PER_TTL) {
-        publish(entry);
+      if (isExpired(entry, now) || hasUnpublishedUse(entry, now)) {
+        removeOrPublish(entry, now);
       }
     }
     if (entries.size() > MAX_TOKENS) {
       evict(now);
+    }
+  }
+
+  private boolean hasUnpublishedUse(Entry entry, long now) {
+    return entry.usedNanos != entry.publishedUseNanos
+        && now - entry.publishedUseNanos >= ttlNanos / PUBLICATIONS_PER_TTL;
+  }
+
+  /// Decides under the lock, because a login or another member's page may just have renewed it.
+  private synchronized void removeOrPublish(Entry entry, long now) {
+    if (isExpired(entry, now)) {
+      remove(entry);
+    } else {
+      publish(entry);
     }
   }
 
@@ -247,14 +267,17 @@ public final class TokenTable implements StateObserver {
     var users = new PriorityQueue<ArrayDeque<Entry>>(Comparator.comparingInt(all -> -all.size()));
     users.addAll(byUser.values());
     Protection.TOKENS.record(users.element().element().first.user(), "its oldest tokens end");
-    while (entries.size() > MAX_TOKENS / 10 * 9) {
+    // Logins go on too, and their tokens are in no queue.
+    for (long left = byUser.values().stream().mapToLong(ArrayDeque::size).sum();
+        left > MAX_TOKENS / 10 * 9;
+        left--) {
       ArrayDeque<Entry> most = users.remove();
       remove(most.remove());
       users.add(most);
     }
   }
 
-  private void remove(Entry entry) {
+  private synchronized void remove(Entry entry) {
     entries.remove(entry.first.tokenDigest());
     published.remove(entry.sequence);
   }

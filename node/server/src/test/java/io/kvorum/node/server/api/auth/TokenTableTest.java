@@ -14,9 +14,12 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.proto.peer.TokenUses;
 import io.kvorum.node.server.api.auth.TokenProvider.Resolution;
 import io.kvorum.testkit.Seeds;
+import io.netty.util.concurrent.DefaultEventExecutor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -61,6 +64,29 @@ final class TokenTableTest {
     assertThat(table.belongsTo("t" + TokenTable.MAX_TOKENS, "root", accounts)).isFalse();
     assertThat(table.belongsTo("t1", "root", accounts)).isTrue();
     assertThat(table.belongsTo(SECRET, "other", accounts)).isTrue();
+  }
+
+  /// The Raft loop takes the table's lock for logins and for the other members' polls.
+  @Test
+  void sweep_needsNoLock_forTokensThatItLeavesAlone() {
+    var table = new TokenTable(TTL, () -> nanos, APPLIED, 1);
+    table.issued(login(SECRET, APPLIED), SECRET, "password");
+
+    synchronized (table) {
+      assertThat(CompletableFuture.runAsync(table::sweep)).succeedsWithin(Duration.ofSeconds(30));
+    }
+  }
+
+  @Test
+  void sweep_refusesToRunOnAnEventLoop() {
+    var table = new TokenTable(TTL, () -> nanos, APPLIED, 1);
+    var loop = new DefaultEventExecutor();
+    try {
+      assertThat(loop.submit(table::sweep).awaitUninterruptibly().cause())
+          .hasMessageContaining("event loop");
+    } finally {
+      var _ = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+    }
   }
 
   private void simulate(RandomGenerator random) {
