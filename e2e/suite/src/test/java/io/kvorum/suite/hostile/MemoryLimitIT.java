@@ -62,6 +62,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// A member has a Pod's memory limit, and clients try to make it exceed that limit.
@@ -185,6 +186,25 @@ final class MemoryLimitIT {
                   .run(BOUND)
                   .output())
           .contains("\"action\":\"delete\"");
+    }
+  }
+
+  /// Charts for etcd give a member as little as 128Mi.
+  @ParameterizedTest
+  @CsvSource({"192,true", "256,false"})
+  void start_warnsOfATooSmallLimit(int megabytes, boolean warns) {
+    ControlGroup.needsLimits();
+    try (var group = new ControlGroup();
+        var member = MemberProcess.named("infra0", directory, "localhost")) {
+      List<String> flags = member.flags("--", true, "infra0=" + member.peerUrl(), "new");
+      member.start(
+          group
+              .withinMemory(megabytes, member.launch().words())
+              .with(flags.toArray(String[]::new)));
+      member.program().awaitLine("determined the cluster ID", BOUND);
+
+      String warning = "the memory limit is " + megabytes + " MiB, but a member needs at least 256";
+      assertThat(member.program().errors().contains(warning)).isEqualTo(warns);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.kvorum.node.server;
 
+import com.sun.management.OperatingSystemMXBean;
 import io.kvorum.node.config.ConfigNotice;
 import io.kvorum.node.config.DiscoveryConfig;
 import io.kvorum.node.config.ExitCode;
@@ -34,6 +35,7 @@ import io.kvorum.node.transport.process.ProcessExit;
 import io.kvorum.node.transport.process.SystemdNotify;
 import io.kvorum.node.transport.tls.NodeTls;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.net.URI;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -52,6 +54,9 @@ import org.slf4j.spi.LoggingEventBuilder;
 final class Node {
 
   private static final Logger log = LoggerFactory.getLogger("node");
+
+  /// The smallest limit with which members are tested under overload. The manual names it too.
+  private static final long MIN_MEMORY_MEGABYTES = 256;
 
   /// Lines in ten seconds. All reads of an overloaded member are slow.
   private static final int MAX_SLOW_READ_LINES = 20;
@@ -122,8 +127,23 @@ final class Node {
     var _ = runMember();
   }
 
+  /// The kernel ends a member that exceeds its limit without a word in the member's log.
+  private static void warnOfLittleMemory() {
+    var system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
+    long megabytes = system.getTotalMemorySize() >> 20;
+    if (megabytes < MIN_MEMORY_MEGABYTES) {
+      log.warn(
+          "the memory limit is {} MiB, but a member needs at least {} MiB; raise the limit, or the kernel may kill the member under load or during an exec probe",
+          megabytes,
+          MIN_MEMORY_MEGABYTES);
+    }
+  }
+
   /// Runs a member, or a proxy if discovery finds the cluster full.
   private ExitCode runMember() throws IOException {
+    if (!isScratch) {
+      warnOfLittleMemory();
+    }
     new Takeover(config.dataDirectory(), config.logDirectory()).maybeRun();
     String initialMembers;
     try (Member.Preparation _ = start.prepare();
