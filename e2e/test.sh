@@ -75,6 +75,7 @@ choose_classes() {
     if [[ ${name%%#*} == *IT ]]; then integration+=("$name"); else unit+=("$name"); fi
   done
   if [ ${#integration[@]} = 0 ]; then goal=test needs_tools=; else needs_tools=yes; fi
+  [[ ${names[*]} != *Arm64ImagesIT* ]] || debian_tools+=("$arm64_emulator")
   groups='any() | none()' progress=class
   arguments+=(-pl "${modules[*]}" -am "-Dtest=${unit[*]:-None}" "-Dit.test=${integration[*]:-None}")
 }
@@ -86,6 +87,7 @@ choose_tier() {
   [ "$1" != --soak ] || unit_tests='!(source | smoke | store | tools | kubernetes | packaging | fuzz)'
   [[ " $tags nightly  " == *" $2 "* ]] || fail "unknown tag $2; the tags are: $tags nightly"
   [ "$2" = unit ] || [ "$2" = fuzz ] || needs_tools=yes
+  [[ "$1 $2" != @(--soak ?(packaging)|* nightly) ]] || debian_tools+=("$arm64_emulator")
   groups=${2:-${tags// / | }} groups=${groups/unit/$unit_tests} progress=class
   if [ "$1" = --soak ]; then
     arguments+=(-Deffort=soak)

@@ -9,6 +9,8 @@ export PATH=$PATH:/usr/sbin:$tool_cache/debian/usr/bin:$tool_cache/debian/usr/sb
 debian_tools=(etcdctl:etcd-client etcd:etcd-server curl:curl openssl:openssl dnsmasq:dnsmasq-base ps:procps setpriv:util-linux
   script:bsdutils runc:runc prometheus:prometheus promtool:prometheus git:git patronictl:python3-etcd patronictl:patroni
   chromium:chromium strace:strace mkfs.ext4:e2fsprogs mount:mount faketime:faketime ss:iproute2 ip:iproute2 jq:jq)
+# Its package is large, so it is added only to the runs that include Arm64ImagesIT.
+arm64_emulator=qemu-aarch64-static:qemu-user-static
 
 get_all_tools() {
   get_debian_tools

@@ -16,11 +16,13 @@ jobs:
         # GitHub ends a job after 360 minutes, so YearIT has its own.
         include:
           - {name: unit, arguments: --soak unit, minutes: 180}
+          # Each class gets the number of CPUs that it does not have in the gate: eight instead of two, or two instead of eight.
           - {name: store, arguments: --soak store, minutes: 360}
           - {name: tools, arguments: --soak tools, minutes: 90}
           - {name: kubernetes, arguments: "--soak kubernetes -- '-Dit.test=*IT,!YearIT'", minutes: 360}
           - {name: year, arguments: --soak YearIT, minutes: 210}
-          - {name: packaging, arguments: --soak packaging, minutes: 60}
+          # This also starts the arm64 images. The launcher gets qemu-user-static for that.
+          - {name: packaging, arguments: --soak packaging, minutes: 90}
           - {name: fuzz, arguments: --soak fuzz, minutes: 150}
           # The gate runs this with all seeds. A contributor runs it with few.
           - {name: few seeds, arguments: "", minutes: 30}

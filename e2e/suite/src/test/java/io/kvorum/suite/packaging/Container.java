@@ -1,5 +1,7 @@
 package io.kvorum.suite.packaging;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kvorum.testkit.Program;
@@ -19,6 +21,8 @@ final class Container implements AutoCloseable {
 
   static final int USER = 1_000_730_417;
 
+  private static final String EMULATOR = "qemu-aarch64-static";
+  private static final Duration BOUND = Duration.ofMinutes(2);
   private static final ObjectMapper JSON = new ObjectMapper();
 
   private final String name = "kvorum-test-" + UUID.randomUUID();
@@ -45,6 +49,19 @@ final class Container implements AutoCloseable {
     List<String> words = texts(image.configuration().at("/config/Entrypoint"));
     words.addAll(List.of(arguments));
     return launch(javaOptions, words);
+  }
+
+  /// The entry point of an arm64 image, under QEMU. The emulator is copied into the image, because
+  /// registering it with the kernel would change the whole machine.
+  Program.Launch launchEmulated(String... arguments) throws IOException {
+    Program.needs(EMULATOR);
+    String copy = "cp \"$(command -v %s)\" \"$0\"".formatted(EMULATOR);
+    Program.Result copied = Program.command("sh", "-c", copy, image.root().toString()).run(BOUND);
+    assertThat(copied.exitCode()).as(copied.errors()).isZero();
+    List<String> words = texts(image.configuration().at("/config/Entrypoint"));
+    words.addFirst("/" + EMULATOR);
+    words.addAll(List.of(arguments));
+    return launch("", words);
   }
 
   /// A command in place of the entry point, as a Pod can name one.
@@ -79,6 +96,11 @@ final class Container implements AutoCloseable {
     return runc("exec", name).with(command);
   }
 
+  /// The JVM is runc's only child.
+  static long pidOf(Program runc) {
+    return ProcessHandle.of(runc.pid()).orElseThrow().children().findFirst().orElseThrow().pid();
+  }
+
   private Program.Launch runc(String... arguments) {
     return Program.command("runc", "--root", directory.resolve("state").toString()).with(arguments);
   }
@@ -91,6 +113,6 @@ final class Container implements AutoCloseable {
 
   @Override
   public void close() {
-    runc("delete", "--force", name).run(Duration.ofMinutes(2));
+    runc("delete", "--force", name).run(BOUND);
   }
 }

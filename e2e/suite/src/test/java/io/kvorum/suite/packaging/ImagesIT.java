@@ -111,7 +111,7 @@ final class ImagesIT {
       printed(container.exec("etcdutl", "defrag", "--data-dir=/data/größer").run(BOUND));
       assertThat(printed(container.exec("etcd", "--version").run(BOUND)))
           .startsWith("etcd Version");
-      String mapped = Files.readString(Path.of("/proc/" + pidOf(member) + "/maps"));
+      String mapped = Files.readString(Path.of("/proc/" + Container.pidOf(member) + "/maps"));
       assertThat(mapped).contains("librocksdbjni", "native_epoll", "libamazonCorretto", "node.aot");
       member.terminate();
       assertThat(member.awaitExit(BOUND)).as(member.errors()).isZero();
@@ -200,10 +200,5 @@ final class ImagesIT {
             .exec("ctl", "--endpoints=" + endpoint, "--dial-timeout=100s", "--command-timeout=100s")
             .with(arguments)
             .run(BOUND));
-  }
-
-  /// The JVM is runc's only child.
-  private static long pidOf(Program runc) {
-    return ProcessHandle.of(runc.pid()).orElseThrow().children().findFirst().orElseThrow().pid();
   }
 }
