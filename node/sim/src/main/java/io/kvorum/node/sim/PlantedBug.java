@@ -15,6 +15,8 @@ public enum PlantedBug {
   APPLIED_INDEX_AHEAD_OF_DATA,
   /// A leader answers reads from its own state without a ReadIndex round.
   READS_WITHOUT_ROUND,
+  /// A leader answers a follower's read without a round, although the two are no quorum.
+  FOLLOWER_READS_WITHOUT_QUORUM,
   /// Readers are answered as soon as the round is confirmed, before its index is applied.
   READS_BEFORE_APPLIED,
   /// The log is compacted up to the applied index instead of the flushed index.

@@ -48,6 +48,10 @@ final class SimulatedApplyStage {
     this.view = kv.view();
   }
 
+  long appliedTerm() {
+    return kv.appliedTerm();
+  }
+
   long appliedIndex() {
     return appliedIndex;
   }

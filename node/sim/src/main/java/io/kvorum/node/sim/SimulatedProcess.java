@@ -423,8 +423,25 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
       if (!simulation.faultsHaveEnded() || !isHeartbeat(message)) {
         simulation.timeline.add(machine.id, "from", from, new Shown(message));
       }
-      replica.receive(from, message);
+      if (!maybeAnswerWithoutQuorum(from, message)) {
+        replica.receive(from, message);
+      }
     });
+  }
+
+  /// The planted bug: the leader's shortcut for a follower's read, with every condition but the
+  /// quorum.
+  private boolean maybeAnswerWithoutQuorum(MemberId from, PeerMessage message) {
+    if (simulation.bug == PlantedBug.FOLLOWER_READS_WITHOUT_QUORUM
+        && message instanceof PeerMessage.Consensus(Message.ReadIndexRequest(long term, long id))
+        && isLeader()
+        && term == replica.leadership().term()
+        && term == applyStage.appliedTerm()) {
+      var reply = new Message.ReadIndexReply(term, id, replica.committed());
+      send(from, new PeerMessage.Consensus(reply));
+      return true;
+    }
+    return false;
   }
 
   private static boolean isHeartbeat(PeerMessage message) {

@@ -41,6 +41,7 @@ class PlantedBugTest {
       case ACKNOWLEDGES_UNCOMMITTED -> 2;
       case APPLIED_INDEX_AHEAD_OF_DATA -> 1;
       case READS_WITHOUT_ROUND -> 16;
+      case FOLLOWER_READS_WITHOUT_QUORUM -> 48;
       case READS_BEFORE_APPLIED -> 1;
       case CUTS_LOG_AHEAD_OF_STATE -> 5;
       case LEAVES_SNAPSHOT_VOLATILE -> 14;
