@@ -111,7 +111,7 @@ final class MovedMemberIT {
   }
 
   private static Stranger anyStranger(RandomGenerator random) {
-    return Stranger.values()[random.nextInt(Stranger.values().length)];
+    return shuffled(List.of(Stranger.values()), random).getFirst();
   }
 
   private static <T> List<T> shuffled(List<T> items, RandomGenerator random) {
