@@ -27,6 +27,7 @@ public final class StateWaiters implements StateObserver {
   private final long timeoutNanos;
   private final LongSupplier nanoTime;
   private final LongSupplier currentProgress;
+  private final LongSupplier appliedIndex;
   private final Consumer<Request> raft;
   private final PriorityQueue<Wait> waiting =
       new PriorityQueue<>(Comparator.comparingLong(Wait::goal));
@@ -41,16 +42,20 @@ public final class StateWaiters implements StateObserver {
   private record Wait(long goal, long deadlineNanos, long earlierReads, Runnable resume) {}
 
   /// @param currentProgress returns the progress that a waiting call would see now
+  /// @param appliedIndex returns the index that a linearizable read would see now. It may be ahead
+  ///   of the progress, because the apply stage tells its observers last.
   /// @param raft takes the linearizable reads
   public StateWaiters(
       long timeoutNanos,
       LongSupplier nanoTime,
       LongSupplier currentProgress,
+      LongSupplier appliedIndex,
       Consumer<Request> raft) {
     this.raft = raft;
     this.timeoutNanos = timeoutNanos;
     this.nanoTime = nanoTime;
     this.currentProgress = currentProgress;
+    this.appliedIndex = appliedIndex;
   }
 
   /// Runs `resume` when the state reaches the goal or is known to be current, or after the timeout.
@@ -106,7 +111,9 @@ public final class StateWaiters implements StateObserver {
       isReading = false;
     }
     if (isCurrent) {
-      resumeIf(wait -> wait.earlierReads() < number);
+      // A goal that is applied is of this log, and the progress is about to reach it.
+      long applied = appliedIndex.getAsLong();
+      resumeIf(wait -> wait.earlierReads() < number && wait.goal() > applied);
       maybeRead();
     }
   }

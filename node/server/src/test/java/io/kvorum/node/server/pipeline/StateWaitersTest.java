@@ -21,7 +21,7 @@ final class StateWaitersTest {
   /// The second call's index may have been committed after the first read got its own.
   @Test
   void read_endsOnlyTheWaitsThatBeganBeforeIt() {
-    var waits = new StateWaiters(TIMEOUT_NANOS, () -> now, () -> 0, reads::add);
+    var waits = new StateWaiters(TIMEOUT_NANOS, () -> now, () -> 0, () -> 0, reads::add);
     var resumed = new ArrayList<String>();
     for (String call : List.of("first", "second", "third")) {
       waits.until(9, () -> resumed.add(call));
@@ -37,7 +37,7 @@ final class StateWaitersTest {
   /// The member may merely lag, and the call's token may be valid.
   @Test
   void failedRead_endsNoWait_andIsRepeated() {
-    var waits = new StateWaiters(TIMEOUT_NANOS, () -> now, () -> 0, reads::add);
+    var waits = new StateWaiters(TIMEOUT_NANOS, () -> now, () -> 0, () -> 0, reads::add);
     var resumed = new ArrayList<String>();
     waits.until(9, () -> resumed.add("call"));
 
@@ -48,6 +48,20 @@ final class StateWaitersTest {
     assertThat(resumed).containsExactly("call");
   }
 
+  /// Raft may answer a read before the apply stage has told the token table of the same entries. A
+  /// call that went on then would be told that its valid token is invalid.
+  @Test
+  void read_endsNoWaitForAnAppliedIndex() {
+    var waits = new StateWaiters(TIMEOUT_NANOS, () -> now, () -> 8, () -> 9, reads::add);
+    var resumed = new ArrayList<String>();
+    waits.until(9, () -> resumed.add("applied"));
+    waits.until(10, () -> resumed.add("of another log"));
+
+    answerTheOnlyRead(new Answer.ReadReady());
+    answerTheOnlyRead(new Answer.ReadReady());
+    assertThat(resumed).containsExactly("of another log");
+  }
+
   private void answerTheOnlyRead(Answer answer) {
     assertThat(reads).hasSize(1);
     ((PendingCall) ((Request.Read) reads.remove()).caller()).answered(answer);
@@ -55,7 +69,7 @@ final class StateWaitersTest {
 
   @Test
   void callThatWaitsForAnIndex_isDroppedWhenItsClientLeaves() {
-    var waiters = new StateWaiters(0, () -> 0, () -> 0, reads::add);
+    var waiters = new StateWaiters(0, () -> 0, () -> 0, () -> 0, reads::add);
     var resumed = new ArrayList<String>();
     waiters.until(9, () -> resumed.add("open"));
     try (var call = Context.current().withCancellation()) {
@@ -68,7 +82,7 @@ final class StateWaitersTest {
 
   @Test
   void sweep_letsGoOfThoseWhoAreLate_once() {
-    var waits = new StateWaiters(TIMEOUT_NANOS, () -> now, () -> 0, reads::add);
+    var waits = new StateWaiters(TIMEOUT_NANOS, () -> now, () -> 0, () -> 0, reads::add);
     var gone = new ArrayList<Integer>();
     for (int i = 0; i < 100; i++) {
       int number = i;

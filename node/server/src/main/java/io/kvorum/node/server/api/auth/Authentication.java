@@ -49,7 +49,12 @@ public final class Authentication implements AutoCloseable {
         };
     long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
     entries =
-        new StateWaiters(timeoutNanos, System::nanoTime, table::processedIndex, backend::submit);
+        new StateWaiters(
+            timeoutNanos,
+            System::nanoTime,
+            table::processedIndex,
+            () -> views.stats().appliedIndex(),
+            backend::submit);
     interceptor =
         new AuthInterceptor(
             views, backend.memory(), tokens, table, settings, entries, drainsClients, isAudited);
