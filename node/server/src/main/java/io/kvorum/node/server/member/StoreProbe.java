@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 ///
 /// The read may need the disk, so it runs on no event loop. It has a thread of its own, because a
 /// member whose readers are busy with clients must not fail its liveness probe. Probes that arrive
-/// during a read share its result, so no queue grows.
+/// during a read share its result.
 final class StoreProbe {
   private static final long IDLE_MINUTES = 1;
 
