@@ -310,11 +310,11 @@ final class DegradedMemberIT {
       var _ = etcdctl(only, "auth", "enable");
       try (var client = new SteadyGoClient(degraded.endpoint(), root, "--ttl=600")) {
         cluster.network().isolate(degraded.name());
-        degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
-        // The fault outlasts four rounds of sending away, and then a login's timeout.
-        Pacing.pause(Duration.ofSeconds(25));
         Program.Result login =
             Program.command("etcdctl", LONG_TIMEOUT, only, root, "get", "a").run(BOUND);
+        degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
+        // The fault outlasts the hundred attempts that the Go client makes for one call.
+        Pacing.pause(Duration.ofSeconds(60));
         cluster.network().heal();
         Await.until("it is ready", BOUND, () -> page(degraded, "/readyz").startsWith("ok"));
         client.finish();
@@ -535,9 +535,11 @@ final class DegradedMemberIT {
   }
 
   /// All clients share an address. One of them knows only the member that is cut off.
-  @Test
   @Tag("nightly")
-  void waitingLock_endsWhenItsLeaseCouldHaveExpired(@TempDir Path directory) throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void waitingLock_sitsOutOnlyAShortFault(boolean heals, @TempDir Path directory)
+      throws IOException {
     try (var cluster = new FaultyCluster(directory, 3)) {
       MemberProcess degraded = cluster.start().follower();
       try (var holder = new StoreClient(cluster.leader().endpoint());
@@ -551,11 +553,13 @@ final class DegradedMemberIT {
         cluster.network().isolate(degraded.name());
         degraded.program().awaitLine(DRAINS_CLIENTS, BOUND);
         Await.until("the call with a TTL of 10 s has ended", Duration.ofSeconds(3), brief::isDone);
-        // The fault outlasts three rounds of the drain.
-        Pacing.pause(Duration.ofSeconds(9));
-        cluster.heal();
-        var _ = locks.unlock(UnlockRequest.newBuilder().setKey(key).build());
-        assertThat(patient).succeedsWithin(BOUND);
+        if (heals) {
+          cluster.heal();
+          var _ = locks.unlock(UnlockRequest.newBuilder().setKey(key).build());
+          assertThat(patient).succeedsWithin(BOUND);
+        } else {
+          Await.until("the other call has ended", Duration.ofSeconds(10), patient::isDone);
+        }
       }
     }
   }

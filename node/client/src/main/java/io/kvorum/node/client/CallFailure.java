@@ -38,8 +38,8 @@ public final class CallFailure extends Exception {
     return status;
   }
 
-  /// Whether the request has left this process. If not, it has had no effect.
+  /// Whether a server may have taken the request. If not, it has had no effect.
   public boolean wasSent() {
-    return sent;
+    return sent && !RpcErrors.isRefused(status);
   }
 }

@@ -30,8 +30,18 @@ public final class RpcErrors {
     return "rpc error: code = %s desc = %s".formatted(codeName(status.getCode()), description);
   }
 
+  /// Whether the server has refused the call's stream, which by HTTP/2 means that it has done
+  /// nothing. gRPC tells that only in words.
+  static boolean isRefused(Status status) {
+    return status.getCode() == Status.Code.UNAVAILABLE
+        && String.valueOf(status.getDescription()).matches("RST_STREAM .*REFUSED_STREAM");
+  }
+
   /// The operating system's reason for a failed or lost connection.
   public static String connectionText(Status status) {
+    if (isRefused(status)) {
+      return "the member has refused the call; if it is degraded, use another member";
+    }
     Throwable cause = status.getCause();
     if (cause == null) {
       return status.getDescription() == null ? "unavailable" : status.getDescription();

@@ -2,6 +2,7 @@ package io.kvorum.node.sim;
 
 import io.kvorum.node.core.health.DrainAction;
 import io.kvorum.node.core.health.HealthState.Step;
+import io.kvorum.node.core.health.Need;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.raft.MemberId;
 import java.util.ArrayList;
@@ -11,7 +12,8 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /// Clients that know only a Service, one on each member at first. Each stays with its member until
-/// that drains it, and has a Lock call waiting there.
+/// that drains it, and has a Lock call waiting there. One more client has no Service. It lists all
+/// members, and calls in turn those that do not send it away.
 final class ServiceClients {
   /// How long the kubelet's probe and the Service take to drop an unready member.
   private static final int DROP_DELAY = 3_500;
@@ -20,6 +22,7 @@ final class ServiceClients {
   private static final int NORMAL_DELAY = 100;
 
   private static final int CALL_TICKS = 10;
+  private static final int LISTING_CLIENT = CALL_TICKS - 1;
   private static final int LOCK_TTL = 10_000;
 
   private final Simulation simulation;
@@ -60,6 +63,18 @@ final class ServiceClients {
         call(client, member, mode);
       }
     }
+    if (mode != Mode.IDLE && ticks % CALL_TICKS == LISTING_CLIENT) {
+      callNextListed(mode);
+    }
+  }
+
+  private void callNextListed(Mode mode) {
+    List<SimulatedProcess> taking =
+        simulation.processes().stream()
+            .filter(process -> process.healthState().serves(Need.LOG, true, false))
+            .toList();
+    Invariant.check(!taking.isEmpty(), "some member takes calls");
+    call(LISTING_CLIENT, taking.get((int) (ticks / CALL_TICKS % taking.size())), mode);
   }
 
   private void follow(SimulatedMachine member, DrainAction action) {

@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
 /// A client that fails over between endpoints, and reports errors as etcdctl does.
 ///
 /// A *read* that fails with Unavailable is retried at the next endpoint. A *write* is retried only
-/// if the request never left this process, because the outcome of an unanswered write is unknown.
+/// if no server has taken the request, because the outcome of an unanswered write is unknown.
 public final class Client implements AutoCloseable {
 
   /// How many Unavailable responses a read tolerates.

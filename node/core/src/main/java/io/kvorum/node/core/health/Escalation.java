@@ -16,6 +16,9 @@ final class Escalation {
   /// before the leader's first message.
   private static final long CONFIRM_MILLIS = 1_000;
 
+  /// A fatal symptom must last only until the peers' reports tell whether they have it too.
+  private static final int FATAL_CONFIRM_TICKS = 2;
+
   /// A symptom must be over for this long. Each relapse doubles it, because a member may look well
   /// only while it has no clients.
   private static final long RECOVER_MILLIS = 3_000;
@@ -32,6 +35,10 @@ final class Escalation {
 
   /// A client must have read the GOAWAY before its call ends, or it repeats the call here.
   private static final long GOAWAY_MILLIS = 200;
+
+  /// A Lock call waits at most this long after the drain has begun. Clients that know other members
+  /// are to be served by those within ten seconds.
+  private static final long LOCK_MILLIS = 8_000;
 
   /// Clients get this long to leave a member that makes no progress, before they lose their leases.
   private static final long STUCK_MILLIS = 60_000;
@@ -61,6 +68,7 @@ final class Escalation {
   private static final class Drain {
     long failingSinceMillis;
     long roundDueMillis;
+    long locksDueMillis;
     long endDueMillis = Long.MAX_VALUE;
     int rounds;
     long standstillMillis;
@@ -84,7 +92,7 @@ final class Escalation {
   void observe(Symptom symptom, @Nullable Evidence finding, boolean lingers) {
     Course course = courses.computeIfAbsent(symptom, _ -> new Course());
     course.shownForMillis = finding == null ? 0 : course.shownForMillis + tickMillis;
-    if (course.evidence == null && course.shownForMillis >= CONFIRM_MILLIS) {
+    if (course.evidence == null && isConfirmed(symptom, course)) {
       course.relapses = nowMillis - course.seenMillis < RELAPSE_MILLIS ? course.relapses + 1 : 0;
       course.evidence = finding;
     }
@@ -93,6 +101,11 @@ final class Escalation {
     } else if (nowMillis - course.seenMillis >= doubled(RECOVER_MILLIS, course.relapses)) {
       course.evidence = null;
     }
+  }
+
+  private boolean isConfirmed(Symptom symptom, Course course) {
+    long needed = symptom.isFatal() ? FATAL_CONFIRM_TICKS * tickMillis : CONFIRM_MILLIS;
+    return course.shownForMillis >= needed;
   }
 
   /// Ends a symptom at once, because the others need this member.
@@ -116,6 +129,11 @@ final class Escalation {
       drain.failingSinceMillis = nowMillis - worst.millis();
       drain.roundDueMillis = Math.max(nowMillis + UNREADY_MILLIS / 2, readyMillis + UNREADY_MILLIS);
     }
+    if (drain.rounds == 0) {
+      boolean isFatal = worst.symptom().isFatal();
+      drain.roundDueMillis = isFatal ? nowMillis : drain.roundDueMillis;
+      drain.locksDueMillis = isFatal ? nowMillis : nowMillis + LOCK_MILLIS;
+    }
     boolean fails = failsNow();
     boolean standsStill = fails && drain.rounds > 0 && !progressed;
     drain.standstillMillis = standsStill ? drain.standstillMillis + tickMillis : 0;
@@ -124,8 +142,7 @@ final class Escalation {
 
   private boolean failsNow() {
     return courses.entrySet().stream()
-        .anyMatch(
-            each -> each.getKey().drains() && each.getValue().shownForMillis >= CONFIRM_MILLIS);
+        .anyMatch(each -> each.getKey().drains() && isConfirmed(each.getKey(), each.getValue()));
   }
 
   private List<DrainAction> due(Drain running) {
@@ -141,8 +158,8 @@ final class Escalation {
     if (running.rounds > 0 && running.endDueMillis == Long.MAX_VALUE) {
       // Stock clients renew after a third of the TTL, so two thirds were left at least.
       long failing = nowMillis - running.failingSinceMillis;
-      actions.add(
-          new DrainAction.EndLockCalls(failing < STUCK_MILLIS ? failing * 3 / 2 : Long.MAX_VALUE));
+      long maxTtl = nowMillis < running.locksDueMillis ? failing * 3 / 2 : Long.MAX_VALUE;
+      actions.add(new DrainAction.EndLockCalls(maxTtl));
     }
     return actions;
   }
@@ -153,7 +170,9 @@ final class Escalation {
 
   HealthState healthState() {
     boolean stuck = drain != null && drain.standstillMillis >= STUCK_MILLIS;
-    return new HealthState(step(), evidence(), needsConfirmation, stuck);
+    Course partition = courses.get(Symptom.PARTITIONED);
+    boolean partitioned = partition != null && isConfirmed(Symptom.PARTITIONED, partition);
+    return new HealthState(step(), evidence(), needsConfirmation, stuck, partitioned);
   }
 
   Step step() {

@@ -132,6 +132,8 @@ public final class Health {
   }
 
   public Outcome tick(Readings now, Situation situation) {
+    // The peers must learn of a full disk before they drain for their own.
+    boolean hasNews = now.outOfRoom() != readings.outOfRoom();
     readings = now;
     nowMillis = now.nowMillis();
     boolean progressed = situation.applied() > applied;
@@ -148,7 +150,7 @@ public final class Health {
         escalation.healthState(),
         actions,
         degradedMembers(),
-        isVoter && endsPeriod ? reports(assessed) : Map.of(),
+        isVoter && (endsPeriod || hasNews) ? reports(assessed) : Map.of(),
         assessed ? maybeProbe(situation, endsPeriod) : OptionalInt.empty());
   }
 

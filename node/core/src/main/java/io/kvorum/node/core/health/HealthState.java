@@ -8,10 +8,15 @@ import java.util.Optional;
 /// @param needsConfirmation whether the member is cut off, and cannot tell if the others serve
 /// @param stuck whether it has drained its clients for a minute without applying an entry. Those
 ///   that stay can neither see that they have got a lock nor release it, so it renews no leases
+/// @param partitioned whether a partition shows now. Its evidence lasts longer
 public record HealthState(
-    Step step, Optional<Evidence> evidence, boolean needsConfirmation, boolean stuck) {
+    Step step,
+    Optional<Evidence> evidence,
+    boolean needsConfirmation,
+    boolean stuck,
+    boolean partitioned) {
   public static final HealthState HEALTHY =
-      new HealthState(Step.HEALTHY, Optional.empty(), false, false);
+      new HealthState(Step.HEALTHY, Optional.empty(), false, false, false);
 
   /// The steps of the escalation. Each includes those before it.
   public enum Step {
@@ -30,6 +35,20 @@ public record HealthState(
     boolean isReady() {
       return !isAtLeast(UNREADY);
     }
+  }
+
+  /// Whether the member takes a new call. It sends the others to their clients' other endpoints.
+  ///
+  /// @param followsLeader whether Raft knows a leader. That one may not hear this member
+  /// @param foundLeader whether the member hears no leader, but one has answered its search
+  public boolean serves(Need need, boolean followsLeader, boolean foundLeader) {
+    return step != Step.DRAIN
+        || switch (need) {
+          case MEMBER -> true;
+          case DATA -> !evidence.orElseThrow().symptom().isFatal();
+          case LEADER -> !stuck && (followsLeader ? !partitioned : foundLeader);
+          case LOG -> false;
+        };
   }
 
   /// The evidence in words, if it is bad enough to make the member unready.

@@ -24,4 +24,10 @@ public enum Symptom {
   boolean drains() {
     return lastStep == Step.DRAIN;
   }
+
+  /// Whether it is a recorded fact, on which etcd would exit. Waiting would prove nothing, and no
+  /// client expects anything more of this member. So it drains at once, and gives out no old data.
+  boolean isFatal() {
+    return this == NO_ROOM;
+  }
 }

@@ -7,6 +7,7 @@ import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -178,6 +179,63 @@ final class HealthTest {
   }
 
   @Test
+  void memberWithoutRoom_sendsEveryClientAwayAtOnce() {
+    passSecond();
+    passSecond();
+    third.outOfRoom = true;
+    passSecond();
+    assertThat(served(third.healthState, true, false)).containsExactly(Need.MEMBER, Need.LEADER);
+    assertThat(third.actions)
+        .startsWith(
+            new DrainAction.GoAway(),
+            new DrainAction.EndCalls(),
+            new DrainAction.EndLockCalls(Long.MAX_VALUE));
+  }
+
+  @Test
+  void disksThatFillTogether_drainNobody() {
+    passSecond();
+    passSecond();
+    running.forEach(member -> member.outOfRoom = true);
+    assertStaysHealthy(third);
+    assertThat(running).allMatch(member -> member.actions.isEmpty());
+  }
+
+  @Test
+  void failingMember_keepsTheCallsThatItCanServe() {
+    third.applies = false;
+    secondsUntil(third, Step.UNREADY);
+    assertThat(served(third.healthState, false, false)).containsExactly(Need.values());
+    secondsUntil(third, Step.DRAIN);
+    assertThat(served(third.healthState, true, false))
+        .containsExactly(Need.MEMBER, Need.DATA, Need.LEADER);
+    assertStaysHealthy(second);
+    assertThat(served(third.healthState, true, false))
+        .as("when it is stuck")
+        .containsExactly(Need.MEMBER, Need.DATA);
+  }
+
+  @Test
+  void partitionedMember_takesRenewalsOnlyIfALeaderHasAnswered() {
+    passSecond();
+    running.retainAll(List.of(third));
+    while (third.healthState.step() != Step.DRAIN) {
+      assertThat(now).isLessThan(20_000);
+      third.health.quorumConfirmed();
+      passSecond();
+    }
+    assertThat(served(third.healthState, true, false)).containsExactly(Need.MEMBER, Need.DATA);
+    assertThat(served(third.healthState, false, false)).containsExactly(Need.MEMBER, Need.DATA);
+    assertThat(served(third.healthState, false, true)).contains(Need.LEADER);
+  }
+
+  private static List<Need> served(HealthState state, boolean followsLeader, boolean foundLeader) {
+    return Stream.of(Need.values())
+        .filter(need -> state.serves(need, followsLeader, foundLeader))
+        .toList();
+  }
+
+  @Test
   void clients_areDrainedAgainAfterPausesThatDouble() {
     hang(third);
     var seconds = new ArrayList<Integer>();
@@ -192,8 +250,9 @@ final class HealthTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"30, 20", "60, 40", "600, 60"})
-  void lockCall_waitsWhileItsLeaseIsSureToLast(int ttlSeconds, int waitsSeconds) {
+  @CsvSource({"21, 14", "30, 18", "600, 18"})
+  void lockCall_waitsWhileItsLeaseIsSureToLast_butNotLongAfterTheDrain(
+      int ttlSeconds, int waitsSeconds) {
     third.applies = false;
     while (third.actions.stream()
         .noneMatch(action ->

@@ -247,6 +247,11 @@ public final class V2Proxy implements HttpHandler, AutoCloseable {
           }
           continue;
         }
+        if (response.headers().firstValue(HttpAnswer.NO_EFFECT.getKey()).isPresent()
+            && !url.equals(usable.getLast())) {
+          response.body().close();
+          continue;
+        }
         copy(response, body.length);
         return;
       }

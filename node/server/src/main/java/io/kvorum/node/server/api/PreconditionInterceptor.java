@@ -8,26 +8,19 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.kvorum.node.proto.etcd.AuthGrpc;
-import io.kvorum.node.proto.etcd.LeaseGrpc;
+import io.kvorum.node.core.health.Need;
 import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.transport.internals.RawMetadata;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.Methods;
-import io.kvorum.node.transport.rpc.StreamRejection;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /// Rejects a call before its handler runs if a learner does not serve the method, if the client
-/// requires a leader and there is none, or if the client's API version is not UTF-8. A stuck member
-/// rejects keep-alive streams.
+/// requires a leader and there is none, or if the client's API version is not UTF-8.
 public final class PreconditionInterceptor implements ServerInterceptor {
   /// Whether the client requires a leader for this call.
   static final Context.Key<Boolean> LEADER_REQUIRED =
       Context.keyWithDefault("leader-required", false);
-
-  private static final String KEEP_ALIVE = LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName();
-  private static final String LOGIN = AuthGrpc.getAuthenticateMethod().getFullMethodName();
 
   private static final Metadata.Key<String> HAS_LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
@@ -37,13 +30,10 @@ public final class PreconditionInterceptor implements ServerInterceptor {
 
   private final RaftStatus raft;
   private final LongSupplier leaderForLeases;
-  private final BooleanSupplier isStuck;
 
-  public PreconditionInterceptor(
-      RaftStatus raft, LongSupplier leaderForLeases, BooleanSupplier isStuck) {
+  public PreconditionInterceptor(RaftStatus raft, LongSupplier leaderForLeases) {
     this.raft = raft;
     this.leaderForLeases = leaderForLeases;
-    this.isStuck = isStuck;
   }
 
   @Override
@@ -56,16 +46,11 @@ public final class PreconditionInterceptor implements ServerInterceptor {
     if (!hasTextVersion(headers)) {
       return rejected(call, ApiError.INVALID_CLIENT_API_VERSION);
     }
-    boolean renews = method.getFullMethodName().equals(KEEP_ALIVE);
-    if (renews && isStuck.getAsBoolean() && StreamRejection.maybeReject(call, headers)) {
-      return new ServerCall.Listener<>() {};
-    }
-    boolean leaderRequired = "true".equals(headers.get(HAS_LEADER));
-    if (!leaderRequired) {
+    if (!requiresLeader(headers)) {
       return next.startCall(call, headers);
     }
     // etcd's Go client logs in before each stream, with the headers of that stream.
-    boolean isForwarded = renews || method.getFullMethodName().equals(LOGIN);
+    boolean isForwarded = Methods.named(method.getFullMethodName()).need() == Need.LEADER;
     if ((isForwarded ? leaderForLeases.getAsLong() : raft.leaderId()) == 0) {
       return rejected(call, ApiError.NO_LEADER);
     }
@@ -73,6 +58,10 @@ public final class PreconditionInterceptor implements ServerInterceptor {
         ? next.startCall(call, headers)
         : Contexts.interceptCall(
             Context.current().withValue(LEADER_REQUIRED, true), call, headers, next);
+  }
+
+  static boolean requiresLeader(Metadata headers) {
+    return "true".equals(headers.get(HAS_LEADER));
   }
 
   static boolean hasTextVersion(Metadata headers) {

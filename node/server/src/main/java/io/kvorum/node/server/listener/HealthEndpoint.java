@@ -1,11 +1,13 @@
 package io.kvorum.node.server.listener;
 
+import io.kvorum.node.core.health.HealthState;
 import io.kvorum.node.core.json.JsonText;
 import io.kvorum.node.server.http.metrics.HealthCounts;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.server.status.LocalStatus.Probe;
 import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.http.HttpCall;
+import io.kvorum.node.transport.rpc.ApiError;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -35,6 +37,9 @@ final class HealthEndpoint {
     if (!serializable && summary.learner()) {
       return MemberHttpHandler.done(
           unhealthy("RANGE ERROR:etcdserver: rpc not supported for learner"));
+    }
+    if (!serializable && status.healthState().step() == HealthState.Step.DRAIN) {
+      return MemberHttpHandler.done(unhealthy("RANGE ERROR:" + ApiError.DEGRADED.text()));
     }
     return status
         .probe(!serializable)

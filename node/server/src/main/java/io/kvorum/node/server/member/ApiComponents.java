@@ -7,11 +7,13 @@ import io.kvorum.node.config.Retention;
 import io.kvorum.node.config.Version;
 import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.server.api.ClusterService;
+import io.kvorum.node.server.api.DrainInterceptor;
 import io.kvorum.node.server.api.KvService;
 import io.kvorum.node.server.api.Listings;
 import io.kvorum.node.server.api.PreconditionInterceptor;
 import io.kvorum.node.server.api.ResponseAccounting;
 import io.kvorum.node.server.api.WriteAdmission;
+import io.kvorum.node.server.api.auth.AdminPort;
 import io.kvorum.node.server.api.auth.LoginForwarding;
 import io.kvorum.node.server.api.auth.OperatorConfirmation;
 import io.kvorum.node.server.api.auth.TenancyService;
@@ -89,6 +91,7 @@ final class ApiComponents {
             backend,
             admission,
             clusterService,
+            peers::serves,
             config.identity().name(),
             config.limits().maxRequestBytes(),
             ApiComponents::unixNanos);
@@ -99,9 +102,9 @@ final class ApiComponents {
     MemberBackend backend = local.backend;
     RaftStatus raft = local.raft;
     var accounting = new ResponseAccounting(backend.memory());
-    var gate =
-        new PreconditionInterceptor(
-            raft, peers::leaderForLeases, () -> backend.healthState().stuck());
+    var gate = new PreconditionInterceptor(raft, peers::leaderForLeases);
+    // The operator and its Jobs mean the member that they call.
+    var drain = new DrainInterceptor(need -> peers.serves(need) || AdminPort.hasAdmittedCall());
     var keys =
         new KvService(
             backend,
@@ -152,7 +155,7 @@ final class ApiComponents {
     return Stream.concat(own, concurrency.services().stream())
         .map(service ->
             ServerInterceptors.intercept(
-                service, accounting, local.authentication.interceptor(), gate))
+                service, accounting, local.authentication.interceptor(), gate, drain))
         .toList();
   }
 

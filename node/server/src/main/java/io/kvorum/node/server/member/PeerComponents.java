@@ -1,5 +1,7 @@
 package io.kvorum.node.server.member;
 
+import io.kvorum.node.core.health.HealthState;
+import io.kvorum.node.core.health.Need;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.datadir.NamedMember;
@@ -129,6 +131,13 @@ final class PeerComponents {
 
   private CompletableFuture<?> drainForPeer() {
     return departure.drain(false);
+  }
+
+  /// Whether the member takes a new call with this need. Each API asks here.
+  boolean serves(Need need) {
+    HealthState health = local.backend.healthState();
+    return health.step() != HealthState.Step.DRAIN
+        || health.serves(need, local.raft.leaderId() != 0, !leaderSearch.found().isNone());
   }
 
   long leaderForLeases() {

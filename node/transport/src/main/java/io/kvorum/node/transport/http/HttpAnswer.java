@@ -15,6 +15,9 @@ public record HttpAnswer(
   public static final String TEXT = "text/plain; charset=utf-8";
   public static final String JSON = "application/json";
 
+  /// Tells a proxy that a failed request has had no effect, so another member may get it.
+  public static final Map.Entry<String, String> NO_EFFECT = Map.entry("x-kvorum-no-effect", "true");
+
   /// Tells browsers not to guess another type.
   private static final Map.Entry<String, String> EXACT =
       Map.entry("x-content-type-options", "nosniff");

@@ -9,6 +9,7 @@ import io.kvorum.node.transport.limits.ConnectionMemory;
 import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.tls.ServerTls;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
@@ -37,10 +38,21 @@ import org.jspecify.annotations.Nullable;
 ///
 /// On HTTP/2, streams without gRPC's content type get the same pages as HTTP/1.1. A connection must
 /// reveal its protocol within a few seconds.
+///
+/// A gRPC client that was sent away connects again at once, and uses the connection as soon as the
+/// server's SETTINGS arrive. So those are delayed while the port sends clients away. Closing the
+/// connection instead would start the client's backoff, which grows to minutes.
 final class PortProtocols {
 
   /// The buffers and keys of a TLS connection.
   private static final int TLS_BYTES = 16 << 10;
+
+  /// A client has repeated its calls elsewhere long before this ends. It also limits the rate of a
+  /// client's handshakes, and is below the second that a probe may take.
+  private static final long DELAY_MILLIS = 500;
+
+  /// A client that sends more than this is not waiting for SETTINGS, so a delay would be useless.
+  private static final int MAX_DELAYED_BYTES = 1 << 10;
 
   private final @Nullable HttpHandler pages;
   private final Http1Connections http1;
@@ -53,6 +65,9 @@ final class PortProtocols {
   private final int maxMessageBytes;
 
   private final int maxStreams;
+
+  /// HTTP/2 connections that arrive before this time of [System#nanoTime] are delayed.
+  private volatile long delayedUntilNanos = System.nanoTime();
 
   /// @param pages null for a gRPC-only port
   /// @param tls null for plaintext only
@@ -99,6 +114,11 @@ final class PortProtocols {
     return new Decision(grpc, tls != null && !plain);
   }
 
+  private void sendAway(Channel channel) {
+    delayedUntilNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(DELAY_MILLIS);
+    open.drain(channel);
+  }
+
   /// The first handler of a connection: stays until the protocol is known.
   private final class Decision extends ByteToMessageDecoder {
     private final GrpcConnection grpc;
@@ -112,6 +132,9 @@ final class PortProtocols {
     /// Set on close, so that data that is still buffered is ignored.
     private boolean hungUp;
 
+    /// Whether the connection is known to speak HTTP/2, and waits for its start.
+    private boolean delayed;
+
     Decision(GrpcConnection grpc, boolean secure) {
       this.grpc = grpc;
       this.secure = secure;
@@ -119,22 +142,26 @@ final class PortProtocols {
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
-      deadline =
-          Timers.forClient(
-              ctx.executor(),
-              timeouts.decisionMillis(),
-              TimeUnit.MILLISECONDS,
-              () -> {
-                Protection.SLOW_REQUEST.record(
-                    ctx.channel().remoteAddress(), "it has sent no request");
-                hangUp(ctx);
-              });
+      setDeadline(
+          ctx,
+          timeouts.decisionMillis(),
+          () -> {
+            Protection.SLOW_REQUEST.record(ctx.channel().remoteAddress(), "it has sent no request");
+            hangUp(ctx);
+          });
       if (secure && tls != null) {
         sslHandler = handshakes.addBefore(ctx, tls.context());
         sslHandler.setHandshakeTimeoutMillis(timeouts.decisionMillis());
         ConnectionMemory.of(ctx.channel()).keep(TLS_BYTES);
         sliceWrites(ctx);
       }
+    }
+
+    private void setDeadline(ChannelHandlerContext ctx, long millis, Runnable action) {
+      if (deadline != null) {
+        deadline.cancel();
+      }
+      deadline = Timers.forClient(ctx.executor(), millis, TimeUnit.MILLISECONDS, action);
     }
 
     private static void sliceWrites(ChannelHandlerContext ctx) {
@@ -177,6 +204,12 @@ final class PortProtocols {
         in.skipBytes(in.readableBytes());
         return;
       }
+      if (delayed) {
+        if (in.readableBytes() > MAX_DELAYED_BYTES) {
+          startHttp2(ctx);
+        }
+        return;
+      }
       if (!secure && in.getUnsignedByte(in.readerIndex()) == PlainOrTls.TLS_HANDSHAKE) {
         if (tls == null) {
           hangUp(ctx);
@@ -210,7 +243,16 @@ final class PortProtocols {
     }
 
     private void configureHttp2(ChannelHandlerContext ctx) {
-      if (!open.addHttp2(ctx.channel(), grpc.http2())) {
+      delayed = System.nanoTime() - delayedUntilNanos < 0;
+      if (delayed) {
+        setDeadline(ctx, DELAY_MILLIS, () -> startHttp2(ctx));
+      } else {
+        startHttp2(ctx);
+      }
+    }
+
+    private void startHttp2(ChannelHandlerContext ctx) {
+      if (hungUp || !open.addHttp2(ctx.channel(), grpc.http2())) {
         hangUp(ctx);
         return;
       }
@@ -218,7 +260,7 @@ final class PortProtocols {
         sliceWrites(ctx);
       }
       SSLSession session = sslHandler == null ? null : sslHandler.engine().getSession();
-      grpc.start(ctx, session, () -> open.drain(ctx.channel()));
+      grpc.start(ctx, session, () -> sendAway(ctx.channel()));
       // Only now may this handler be removed, which passes on the buffered bytes.
       ctx.pipeline().remove(this);
     }

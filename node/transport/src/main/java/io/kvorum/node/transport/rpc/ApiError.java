@@ -90,6 +90,10 @@ public enum ApiError {
   AWAITING_AUTH(
       Status.Code.UNAVAILABLE,
       "kvorum: the cluster serves no clients until authentication is set up"),
+  /// See [StreamRejection].
+  DEGRADED(
+      Status.Code.UNAVAILABLE,
+      "kvorum: this member is degraded, so the call has had no effect; use another member"),
   /// Replaces each transient error of a login. etcd's Go client logs in before it resumes a watch,
   /// and gives the watch up if the error has one of etcd's texts.
   LOGIN_UNAVAILABLE(

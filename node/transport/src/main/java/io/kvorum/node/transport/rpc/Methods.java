@@ -1,6 +1,7 @@
 package io.kvorum.node.transport.rpc;
 
 import io.grpc.Status;
+import io.kvorum.node.core.health.Need;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -17,11 +18,13 @@ public final class Methods {
   ///
   /// @param name the full name, such as `etcdserverpb.KV/Put`
   /// @param servedByLearner whether a learner serves it; of ranges, only serializable ones
+  /// @param need what a member must have to serve it; `DATA` holds only for serializable requests
   /// @param jsonPaths its paths in the JSON gateway, below `/v3/`
   public record Method(
       String name,
       Callers callers,
       boolean servedByLearner,
+      Need need,
       Accounting accounting,
       Proxying proxying,
       Audit audit,
@@ -79,83 +82,83 @@ public final class Methods {
 
   private static final String HEALTH = "grpc.health.v1.Health/";
 
-  /// Each service, then its methods: name, callers, served by a learner, accounting, proxying,
-  /// audit, JSON paths.
+  /// Each service, then its methods: name, callers, served by a learner, need, accounting,
+  /// proxying, audit, JSON paths.
   private static final String TABLE =
       """
       etcdserverpb.KV
-        Range                 HANDLER  yes  HANDLER  CACHE    DENIED  kv/range
-        RangeStream           HANDLER  yes  HANDLER  REWRITE  DENIED
-        Put                   HANDLER  no   HANDLER  REWRITE  WRITE   kv/put
-        DeleteRange           HANDLER  no   HANDLER  REWRITE  WRITE   kv/deleterange
-        Txn                   HANDLER  no   HANDLER  REWRITE  WRITE   kv/txn
-        Compact               HANDLER  no   COUNT    REWRITE  ADMIN   kv/compaction
+        Range                 HANDLER  yes  DATA    HANDLER  CACHE    DENIED  kv/range
+        RangeStream           HANDLER  yes  DATA    HANDLER  REWRITE  DENIED
+        Put                   HANDLER  no   LOG     HANDLER  REWRITE  WRITE   kv/put
+        DeleteRange           HANDLER  no   LOG     HANDLER  REWRITE  WRITE   kv/deleterange
+        Txn                   HANDLER  no   DATA    HANDLER  REWRITE  WRITE   kv/txn
+        Compact               HANDLER  no   LOG     COUNT    REWRITE  ADMIN   kv/compaction
       etcdserverpb.Watch
-        Watch                 HANDLER  no   HANDLER  OWN      DENIED  watch
+        Watch                 HANDLER  no   LOG     HANDLER  OWN      DENIED  watch
       etcdserverpb.Lease
-        LeaseGrant            HANDLER  no   COUNT    FORWARD  WRITE   lease/grant
-        LeaseRevoke           HANDLER  no   COUNT    REWRITE  WRITE   lease/revoke kv/lease/revoke
-        LeaseKeepAlive        HANDLER  no   HANDLER  OWN      DENIED  lease/keepalive
-        LeaseTimeToLive       HANDLER  no   HANDLER  REWRITE  DENIED  lease/timetolive kv/lease/timetolive
-        LeaseLeases           HANDLER  no   HANDLER  FORWARD  DENIED  lease/leases kv/lease/leases
+        LeaseGrant            HANDLER  no   LOG     COUNT    FORWARD  WRITE   lease/grant
+        LeaseRevoke           HANDLER  no   LOG     COUNT    REWRITE  WRITE   lease/revoke kv/lease/revoke
+        LeaseKeepAlive        HANDLER  no   LEADER  HANDLER  OWN      DENIED  lease/keepalive
+        LeaseTimeToLive       HANDLER  no   LOG     HANDLER  REWRITE  DENIED  lease/timetolive kv/lease/timetolive
+        LeaseLeases           HANDLER  no   LOG     HANDLER  FORWARD  DENIED  lease/leases kv/lease/leases
       etcdserverpb.Cluster
-        MemberAdd             ROOT     no   COUNT    FORWARD  ADMIN   cluster/member/add
-        MemberRemove          ROOT     no   COUNT    FORWARD  ADMIN   cluster/member/remove
-        MemberUpdate          ROOT     no   COUNT    FORWARD  ADMIN   cluster/member/update
-        MemberList            USER     no   REPEAT   OWN      DENIED  cluster/member/list
-        MemberPromote         ROOT     no   COUNT    FORWARD  ADMIN   cluster/member/promote
+        MemberAdd             ROOT     no   LOG     COUNT    FORWARD  ADMIN   cluster/member/add
+        MemberRemove          ROOT     no   LOG     COUNT    FORWARD  ADMIN   cluster/member/remove
+        MemberUpdate          ROOT     no   LOG     COUNT    FORWARD  ADMIN   cluster/member/update
+        MemberList            USER     no   DATA    REPEAT   OWN      DENIED  cluster/member/list
+        MemberPromote         ROOT     no   LOG     COUNT    FORWARD  ADMIN   cluster/member/promote
       etcdserverpb.Maintenance
-        Alarm                 HANDLER  no   COUNT    FORWARD  ADMIN   maintenance/alarm
-        Status                USER     yes  REPEAT   FORWARD  DENIED  maintenance/status
-        Defragment            ROOT     no   COUNT    FORWARD  ADMIN   maintenance/defragment
-        Hash                  ROOT     no   COUNT    FORWARD  DENIED  maintenance/hash
-        HashKV                ROOT     no   COUNT    FORWARD  DENIED  maintenance/hashkv
-        Snapshot              ROOT     yes  HANDLER  FORWARD  ADMIN   maintenance/snapshot
-        MoveLeader            ROOT     no   COUNT    FORWARD  ADMIN   maintenance/transfer-leadership
-        Downgrade             ROOT     no   COUNT    FORWARD  ADMIN   maintenance/downgrade
+        Alarm                 HANDLER  no   LOG     COUNT    FORWARD  ADMIN   maintenance/alarm
+        Status                USER     yes  MEMBER  REPEAT   FORWARD  DENIED  maintenance/status
+        Defragment            ROOT     no   MEMBER  COUNT    FORWARD  ADMIN   maintenance/defragment
+        Hash                  ROOT     no   MEMBER  COUNT    FORWARD  DENIED  maintenance/hash
+        HashKV                ROOT     no   MEMBER  COUNT    FORWARD  DENIED  maintenance/hashkv
+        Snapshot              ROOT     yes  MEMBER  HANDLER  FORWARD  ADMIN   maintenance/snapshot
+        MoveLeader            ROOT     no   MEMBER  COUNT    FORWARD  ADMIN   maintenance/transfer-leadership
+        Downgrade             ROOT     no   LOG     COUNT    FORWARD  ADMIN   maintenance/downgrade
       etcdserverpb.Auth
-        AuthEnable            HANDLER  no   COUNT    CLEAR    ADMIN   auth/enable
-        AuthDisable           HANDLER  no   COUNT    CLEAR    ADMIN   auth/disable
-        AuthStatus            HANDLER  no   COUNT    CLEAR    DENIED  auth/status
-        Authenticate          ANYONE   no   COUNT    CLEAR    ADMIN   auth/authenticate
-        UserAdd               HANDLER  no   COUNT    CLEAR    ADMIN   auth/user/add
-        UserGet               HANDLER  no   REPEAT   CLEAR    DENIED  auth/user/get
-        UserList              HANDLER  no   REPEAT   CLEAR    DENIED  auth/user/list
-        UserDelete            HANDLER  no   COUNT    CLEAR    ADMIN   auth/user/delete
-        UserChangePassword    HANDLER  no   COUNT    CLEAR    ADMIN   auth/user/changepw
-        UserGrantRole         HANDLER  no   COUNT    CLEAR    ADMIN   auth/user/grant
-        UserRevokeRole        HANDLER  no   COUNT    CLEAR    ADMIN   auth/user/revoke
-        RoleAdd               HANDLER  no   COUNT    CLEAR    ADMIN   auth/role/add
-        RoleGet               HANDLER  no   REPEAT   CLEAR    DENIED  auth/role/get
-        RoleList              HANDLER  no   REPEAT   CLEAR    DENIED  auth/role/list
-        RoleDelete            HANDLER  no   COUNT    CLEAR    ADMIN   auth/role/delete
-        RoleGrantPermission   HANDLER  no   COUNT    CLEAR    ADMIN   auth/role/grant
-        RoleRevokePermission  HANDLER  no   COUNT    CLEAR    ADMIN   auth/role/revoke
+        AuthEnable            HANDLER  no   LOG     COUNT    CLEAR    ADMIN   auth/enable
+        AuthDisable           HANDLER  no   LOG     COUNT    CLEAR    ADMIN   auth/disable
+        AuthStatus            HANDLER  no   LOG     COUNT    CLEAR    DENIED  auth/status
+        Authenticate          ANYONE   no   LEADER  COUNT    CLEAR    ADMIN   auth/authenticate
+        UserAdd               HANDLER  no   LOG     COUNT    CLEAR    ADMIN   auth/user/add
+        UserGet               HANDLER  no   LOG     REPEAT   CLEAR    DENIED  auth/user/get
+        UserList              HANDLER  no   LOG     REPEAT   CLEAR    DENIED  auth/user/list
+        UserDelete            HANDLER  no   LOG     COUNT    CLEAR    ADMIN   auth/user/delete
+        UserChangePassword    HANDLER  no   LOG     COUNT    CLEAR    ADMIN   auth/user/changepw
+        UserGrantRole         HANDLER  no   LOG     COUNT    CLEAR    ADMIN   auth/user/grant
+        UserRevokeRole        HANDLER  no   LOG     COUNT    CLEAR    ADMIN   auth/user/revoke
+        RoleAdd               HANDLER  no   LOG     COUNT    CLEAR    ADMIN   auth/role/add
+        RoleGet               HANDLER  no   LOG     REPEAT   CLEAR    DENIED  auth/role/get
+        RoleList              HANDLER  no   LOG     REPEAT   CLEAR    DENIED  auth/role/list
+        RoleDelete            HANDLER  no   LOG     COUNT    CLEAR    ADMIN   auth/role/delete
+        RoleGrantPermission   HANDLER  no   LOG     COUNT    CLEAR    ADMIN   auth/role/grant
+        RoleRevokePermission  HANDLER  no   LOG     COUNT    CLEAR    ADMIN   auth/role/revoke
       v3lockpb.Lock
-        Lock                  HANDLER  no   COUNT    CLEAR    WRITE   lock/lock
-        Unlock                HANDLER  no   COUNT    CLEAR    WRITE   lock/unlock
+        Lock                  HANDLER  no   LOG     COUNT    CLEAR    WRITE   lock/lock
+        Unlock                HANDLER  no   LOG     COUNT    CLEAR    WRITE   lock/unlock
       v3electionpb.Election
-        Campaign              HANDLER  no   COUNT    CLEAR    WRITE   election/campaign
-        Proclaim              HANDLER  no   COUNT    CLEAR    WRITE   election/proclaim
-        Leader                HANDLER  no   HANDLER  REWRITE  DENIED  election/leader
-        Observe               HANDLER  no   HANDLER  REWRITE  DENIED  election/observe
-        Resign                HANDLER  no   COUNT    CLEAR    WRITE   election/resign
+        Campaign              HANDLER  no   LOG     COUNT    CLEAR    WRITE   election/campaign
+        Proclaim              HANDLER  no   LOG     COUNT    CLEAR    WRITE   election/proclaim
+        Leader                HANDLER  no   LOG     HANDLER  REWRITE  DENIED  election/leader
+        Observe               HANDLER  no   LOG     HANDLER  REWRITE  DENIED  election/observe
+        Resign                HANDLER  no   LOG     COUNT    CLEAR    WRITE   election/resign
       kvorum.Archive
-        Changes               ROOT     no   HANDLER  FORWARD  ADMIN
-        Hold                  ROOT     no   COUNT    FORWARD  ADMIN
-        Holds                 ROOT     no   REPEAT   FORWARD  DENIED
-        Clock                 USER     no   COUNT    FORWARD  DENIED
-        Epochs                ROOT     no   REPEAT   FORWARD  DENIED
+        Changes               ROOT     no   LOG     HANDLER  FORWARD  ADMIN
+        Hold                  ROOT     no   LOG     COUNT    FORWARD  ADMIN
+        Holds                 ROOT     no   LOG     REPEAT   FORWARD  DENIED
+        Clock                 USER     no   LOG     COUNT    FORWARD  DENIED
+        Epochs                ROOT     no   LOG     REPEAT   FORWARD  DENIED
       kvorum.Standby
-        Get                   ROOT     no   REPEAT   FORWARD  DENIED
-        Update                ROOT     no   COUNT    CLEAR    WRITE
+        Get                   ROOT     no   LOG     REPEAT   FORWARD  DENIED
+        Update                ROOT     no   LOG     COUNT    CLEAR    WRITE
       kvorum.Tenancy
-        Accounts              ROOT     no   REPEAT   FORWARD  DENIED
-        SetOwner              ROOT     no   COUNT    CLEAR    ADMIN
-        SetTenant             ROOT     no   COUNT    CLEAR    ADMIN
+        Accounts              ROOT     no   LOG     REPEAT   FORWARD  DENIED
+        SetOwner              ROOT     no   LOG     COUNT    CLEAR    ADMIN
+        SetTenant             ROOT     no   LOG     COUNT    CLEAR    ADMIN
       grpc.health.v1.Health
-        Check                 ANYONE   yes  COUNT    FORWARD  DENIED
-        Watch                 ANYONE   yes  HANDLER  FORWARD  DENIED
+        Check                 ANYONE   yes  MEMBER  COUNT    FORWARD  DENIED
+        Watch                 ANYONE   yes  MEMBER  HANDLER  FORWARD  DENIED
       """;
 
   private static final String PEER = "kvorum.peer.Peer/";
@@ -165,7 +168,14 @@ public final class Methods {
   /// A method without a row gets the most restrictive treatment.
   private static final Method UNLISTED =
       new Method(
-          "", Callers.ROOT, false, Accounting.COUNT, Proxying.FORWARD, Audit.ADMIN, List.of());
+          "",
+          Callers.ROOT,
+          false,
+          Need.LOG,
+          Accounting.COUNT,
+          Proxying.FORWARD,
+          Audit.ADMIN,
+          List.of());
 
   /// The writes that etcd's Go client or jetcd repeats after Unavailable, and whose second attempt
   /// would have another effect or answer.
@@ -229,10 +239,11 @@ public final class Methods {
                 service + "/" + words.get(0),
                 Callers.valueOf(words.get(1)),
                 words.get(2).equals("yes"),
-                Accounting.valueOf(words.get(3)),
-                Proxying.valueOf(words.get(4)),
-                Audit.valueOf(words.get(5)),
-                words.subList(6, words.size()));
+                Need.valueOf(words.get(3)),
+                Accounting.valueOf(words.get(4)),
+                Proxying.valueOf(words.get(5)),
+                Audit.valueOf(words.get(6)),
+                words.subList(7, words.size()));
         methods.put(method.name(), method);
       }
     }

@@ -5,6 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
@@ -19,6 +24,7 @@ import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.transport.internals.NoCancellations;
 import io.kvorum.node.transport.metrics.GrpcMetrics;
 import io.kvorum.node.transport.rpc.ApiError;
+import io.kvorum.node.transport.rpc.StreamRejection;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Loopback;
 import io.kvorum.testkit.hostile.Http2Bytes;
@@ -46,6 +52,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -67,6 +74,9 @@ final class EndedCallsTest {
   private final List<ManagedChannel> channels = new ArrayList<>();
   private final PrometheusRegistry registry = new PrometheusRegistry();
   private final BlockingQueue<RangeRequest> ranges = new LinkedBlockingQueue<>();
+
+  /// How many of the next calls are rejected.
+  private final AtomicInteger rejections = new AtomicInteger();
 
   private record Put(StreamObserver<PutResponse> client, @Nullable Deadline deadline) {
     void answer() {
@@ -148,6 +158,18 @@ final class EndedCallsTest {
     Future<PutResponse> later = put(connect());
     puts.take().answer();
     assertThat(statusOf(later).isOk()).isTrue();
+  }
+
+  @Test
+  void rejectedCall_isRepeatedOnANewConnection_whichStartsLate() throws Exception {
+    open(Duration.ZERO);
+    rejections.set(1);
+    long began = System.nanoTime();
+    Future<PutResponse> put = put(connect());
+    puts.take().answer();
+    assertThat(statusOf(put).isOk()).isTrue();
+    assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThan(Duration.ofMillis(500));
+    assertThat(puts).isEmpty();
   }
 
   /// Alerts take Unavailable and Internal for failures of the member.
@@ -296,10 +318,22 @@ final class EndedCallsTest {
             to.onError(ApiError.TIMED_OUT.exception());
           }
         };
+    var rejecting =
+        new ServerInterceptor() {
+          @Override
+          public <Q, S> ServerCall.Listener<Q> interceptCall(
+              ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
+            if (rejections.getAndDecrement() <= 0) {
+              return next.startCall(call, headers);
+            }
+            StreamRejection.of(call, headers).run();
+            return new ServerCall.Listener<>() {};
+          }
+        };
     metrics.register(List.of(service.bindService()));
     ports.listen(
         new Listener(host, new InetSocketAddress(host, PORT), true, false),
-        new Ports.Content(List.of(service.bindService()), null));
+        new Ports.Content(List.of(ServerInterceptors.intercept(service, rejecting)), null));
     return ports;
   }
 

@@ -57,6 +57,11 @@ public final class AdminPort implements ServerInterceptor {
     importPassword = TlsReloader.ofText(settings.importPasswordFile());
   }
 
+  /// Whether the current call has come through the admin port.
+  public static boolean hasAdmittedCall() {
+    return ADMITTED.get();
+  }
+
   @Override
   public <Q, S> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {

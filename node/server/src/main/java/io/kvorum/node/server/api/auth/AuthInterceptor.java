@@ -115,7 +115,9 @@ final class AuthInterceptor implements ServerInterceptor {
     }
     if (token.isEmpty()) {
       ClientIdentity caller = credentials.caller();
-      return caller.equals(ClientIdentity.Known.NOBODY) && maybeDrain(call, headers)
+      boolean streams =
+          call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.BIDI_STREAMING;
+      return streams && caller.equals(ClientIdentity.Known.NOBODY) && maybeDrain(call, headers)
           ? new ServerCall.Listener<>() {}
           : admitted(call, headers, next, credentials, caller);
     }
@@ -164,9 +166,11 @@ final class AuthInterceptor implements ServerInterceptor {
   /// A degraded member may never apply the token, or the `auth disable` that made the client drop
   /// it.
   private boolean maybeDrain(ServerCall<?, ?> call, Metadata headers) {
-    return drainsClients.getAsBoolean()
-        && call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.BIDI_STREAMING
-        && StreamRejection.maybeReject(call, headers);
+    boolean drains = drainsClients.getAsBoolean();
+    if (drains) {
+      StreamRejection.of(call, headers).run();
+    }
+    return drains;
   }
 
   boolean isClosed() {

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.http.v2;
 
+import io.kvorum.node.core.health.Need;
 import io.kvorum.node.core.replica.MemberRecord;
 import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.server.api.AuditLog;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +54,7 @@ public final class V2Api implements HttpHandler {
   private final V2KeysHandler.Parts keys;
   private final V2Stats stats;
 
+  /// @param serves whether the member takes a request with this need
   /// @param name this member's name
   /// @param nanosNow nanoseconds since the epoch
   public V2Api(
@@ -60,6 +63,7 @@ public final class V2Api implements HttpHandler {
       Backend backend,
       WriteAdmission admission,
       ClusterService members,
+      Predicate<Need> serves,
       String name,
       int maxRequestBytes,
       LongSupplier nanosNow) {
@@ -74,7 +78,8 @@ public final class V2Api implements HttpHandler {
                 Math.min(MAX_FORM_BYTES, RequestLimit.OF_PROCESS.aloneBytes()));
 
     keys =
-        new V2KeysHandler.Parts(backend, raft, admission, watches, counts, nanosNow, maxBodyBytes);
+        new V2KeysHandler.Parts(
+            backend, raft, admission, serves, watches, counts, nanosNow, maxBodyBytes);
     stats = new V2Stats(raft, backend.counters(), name, nanosNow);
   }
 

@@ -1,6 +1,7 @@
 package io.kvorum.node.server.http.v2;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.node.core.health.Need;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.V2Event;
 import io.kvorum.node.core.kv.read.ReadView;
@@ -33,6 +34,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Queue;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /// Handles one request under `/v2/keys`. All but slow reads run on the connection's event loop.
 final class V2KeysHandler extends BufferedBody {
@@ -66,6 +68,7 @@ final class V2KeysHandler extends BufferedBody {
       Backend backend,
       RaftStatus raft,
       WriteAdmission admission,
+      Predicate<Need> serves,
       V2Watches watches,
       V2Counters counts,
       LongSupplier nanosNow,
@@ -123,6 +126,12 @@ final class V2KeysHandler extends BufferedBody {
   }
 
   private void perform(KeysRequest request) {
+    boolean isLocal = request instanceof KeysRequest.Get get && !get.quorum();
+    if (!parts.serves().test(isLocal ? Need.DATA : Need.LOG)) {
+      HttpAnswer degraded = V2Error.internal(ApiError.DEGRADED.text()).answer();
+      respond(degraded.with(List.of(cluster(), HttpAnswer.NO_EFFECT)));
+      return;
+    }
     switch (request) {
       case KeysRequest.Change change ->
           AuditLog.within(parts.backend().audit(), call, Methods.Audit.WRITE, () -> admit(change));

@@ -1,0 +1,77 @@
+package io.kvorum.node.server.api;
+
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.kvorum.node.core.health.Need;
+import io.kvorum.node.proto.etcd.MemberListRequest;
+import io.kvorum.node.proto.etcd.RangeRequest;
+import io.kvorum.node.proto.etcd.TxnRequest;
+import io.kvorum.node.transport.rpc.Methods;
+import io.kvorum.node.transport.rpc.StreamRejection;
+import java.util.function.Predicate;
+
+/// Sends the calls that a draining member cannot serve to its client's other endpoints. The member
+/// cannot tell whether there are any, so it serves every call that it can.
+///
+/// @param serves whether the member serves a call with this need. One that serves [Need#LOG] serves
+///   all.
+public record DrainInterceptor(Predicate<Need> serves) implements ServerInterceptor {
+
+  @Override
+  public <Q, S> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
+    if (serves.test(Need.LOG)) {
+      return next.startCall(call, headers);
+    }
+    Need need = Methods.named(call.getMethodDescriptor().getFullMethodName()).need();
+    Runnable reject = StreamRejection.of(call, headers);
+    // Whoever requires a leader does not want old data.
+    if (!serves.test(need)
+        || (need == Need.DATA && PreconditionInterceptor.requiresLeader(headers))) {
+      reject.run();
+      return new ServerCall.Listener<>() {};
+    }
+    ServerCall.Listener<Q> handler = next.startCall(call, headers);
+    return need == Need.DATA ? new IfSerializable<>(handler, reject) : handler;
+  }
+
+  /// Only the request tells whether old data will do.
+  private static final class IfSerializable<Q> extends SimpleForwardingServerCallListener<Q> {
+    private final Runnable reject;
+    private boolean rejected;
+
+    IfSerializable(ServerCall.Listener<Q> handler, Runnable reject) {
+      super(handler);
+      this.reject = reject;
+    }
+
+    @Override
+    public void onMessage(Q request) {
+      if (rejected) {
+        return;
+      }
+      rejected = !isSerializable(request);
+      if (rejected) {
+        reject.run();
+      } else {
+        super.onMessage(request);
+      }
+    }
+
+    @Override
+    public void onHalfClose() {
+      if (!rejected) {
+        super.onHalfClose();
+      }
+    }
+
+    private static boolean isSerializable(Object request) {
+      return (request instanceof RangeRequest range && range.getSerializable())
+          || (request instanceof TxnRequest txn && CommandReader.isSerializable(txn))
+          || (request instanceof MemberListRequest list && !list.getLinearizable());
+    }
+  }
+}
