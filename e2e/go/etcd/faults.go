@@ -36,15 +36,16 @@ type experience struct {
 
 // runFaults is the application of `kvorum bench faults`. It holds a lock, writes new keys, reads and
 // watches, all on one client with default settings. It starts calls on time, however many wait.
+// Its watch and its renewals begin at the first endpoint.
 //
 // It prints a line when it is connected, reads a number of seconds, and makes calls for that long.
 // Then it prints its experience as JSON.
 func runFaults(arguments []string) {
-	if len(arguments) != 1 {
-		log.Fatal("usage: goclient faults ENDPOINT")
+	if len(arguments) == 0 {
+		log.Fatal("usage: goclient faults ENDPOINT...")
 	}
 	stuck := time.AfterFunc(patience, func() { log.Fatal("the store does not answer") })
-	client := must(clientv3.New(clientv3.Config{Endpoints: arguments}))
+	client := must(clientv3.New(clientv3.Config{Endpoints: arguments[:1]}))
 	session := must(concurrency.NewSession(client, concurrency.WithTTL(lockSeconds)))
 	prefix := fmt.Sprintf("/%x/", session.Lease())
 	lock := concurrency.NewMutex(session, "/lock"+prefix)
@@ -52,6 +53,7 @@ func runFaults(arguments []string) {
 	watch := client.Watch(client.Ctx(), prefix, clientv3.WithPrefix())
 	must(client.Put(client.Ctx(), prefix, ""))
 	<-watch
+	client.SetEndpoints(arguments...)
 	fmt.Println("ready")
 	var seconds int
 	must(fmt.Scan(&seconds))

@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "faults",
     description = {
-      "Measures what a degraded member costs a client behind a Service.",
+      "Measures what a degraded member costs its clients, with and without a Service.",
       "",
       "It needs root, ip, nft and strace. docs/develop/faults.md has the method."
     })

@@ -36,6 +36,7 @@ import java.util.OptionalDouble;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
@@ -71,12 +72,18 @@ public final class BenchCluster extends LocalCluster<ServerProcess> {
 
   /// Starts the members and waits until each of them accepts writes.
   public BenchCluster(SystemUnderTest system, int size, Path base) {
-    this(system, size, base, _ -> List.of());
+    this(system, size, base, _ -> List.of(), _ -> {});
   }
 
   /// The same, with words before the command of each member.
+  ///
+  /// @param prepare gets each member's data directory, which does not exist yet
   public BenchCluster(
-      SystemUnderTest system, int size, Path base, IntFunction<List<String>> commandPrefix) {
+      SystemUnderTest system,
+      int size,
+      Path base,
+      IntFunction<List<String>> commandPrefix,
+      Consumer<Path> prepare) {
     super(ServerProcess.EXIT_BOUND);
     this.commandPrefix = commandPrefix;
     this.system = system;
@@ -93,7 +100,7 @@ public final class BenchCluster extends LocalCluster<ServerProcess> {
           system.tls()
               ? SecurityOptions.ofFiles(file("ca.crt"), file("client.crt"), file("client.key"))
               : new SecurityOptions();
-      IntStream.range(0, size).forEach(_ -> newMember());
+      IntStream.range(0, size).forEach(_ -> prepare.accept(newMember().dataDirectory()));
       long begun = System.nanoTime();
       members.forEach(member -> launch(member, "new"));
       IntStream.range(0, size).forEach(i -> await(i, "a put", BenchCluster::put));

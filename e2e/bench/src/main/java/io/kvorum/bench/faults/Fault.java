@@ -13,6 +13,7 @@ public enum Fault {
   FAR_AWAY,
   SLOW_SYNCS,
   STALLED_DISK,
+  FULL_DISK,
   ALL_SLOW,
   QUORUM_LOST,
   NONE,

@@ -16,7 +16,10 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
+import java.util.function.Consumer;
 import java.util.stream.Gatherers;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Gives each fault a new cluster of each system. It hits a follower, and then the leader.
 ///
@@ -42,8 +45,10 @@ public record FaultComparison(List<SystemUnderTest> systems, int seconds, Path d
       var trials = new ArrayList<Callable<List<Result>>>();
       for (Fault fault : batch) {
         for (SystemUnderTest system : systems) {
-          var cluster = new BenchCluster(system, 3, directory, Firewall::commandPrefix);
-          trials.add(() -> measureRoles(cluster, fault, system.name() + "-" + fault));
+          var volumes = new Volumes();
+          Consumer<Path> prepare = fault == Fault.FULL_DISK ? volumes::mount : _ -> {};
+          var cluster = new BenchCluster(system, 3, directory, Firewall::commandPrefix, prepare);
+          trials.add(() -> measureRoles(cluster, volumes, fault, system.name() + "-" + fault));
         }
       }
       try (var threads = Executors.newCachedThreadPool()) {
@@ -56,9 +61,9 @@ public record FaultComparison(List<SystemUnderTest> systems, int seconds, Path d
         systems.stream().map(SystemUnderTest::version).toList(), seconds, results);
   }
 
-  private List<Result> measureRoles(BenchCluster cluster, Fault fault, String name)
+  private List<Result> measureRoles(BenchCluster cluster, Volumes volumes, Fault fault, String name)
       throws IOException, InterruptedException {
-    try {
+    try (volumes) {
       return List.of(measure(cluster, fault, name, false), measure(cluster, fault, name, true));
     } finally {
       cluster.saveLogs(directory.resolve(name));
@@ -73,17 +78,22 @@ public record FaultComparison(List<SystemUnderTest> systems, int seconds, Path d
     int victim = (cluster.indexOfLeader() + (onLeader ? 0 : 1)) % 3;
     String role = onLeader ? "leader" : "follower";
     String address = cluster.member(victim).endpoint();
+    String[] all =
+        IntStream.range(victim, victim + 3)
+            .mapToObj(member -> cluster.member(member % 3).endpoint())
+            .toArray(String[]::new);
     Path log = directory.resolve(name + "-" + role);
     try (var service = new ClientService(cluster, victim);
         var client = connect(service.address());
+        var listing = connect(all);
         var direct = connect(address)) {
       var ready = new TreeMap<Integer, List<Integer>>();
       ready.put(0, service.followReadiness());
       Instant begun = Instant.now();
       try (var injection = new Injection(cluster)) {
         injection.begin(fault, victim);
-        client.writeLine(Integer.toString(seconds));
-        direct.writeLine(Integer.toString(seconds));
+        Stream.of(client, listing, direct)
+            .forEach(each -> each.writeLine(Integer.toString(seconds)));
         long start = System.nanoTime();
         // kube-proxy also updates its rules at most once a second.
         for (int second = 1; second <= seconds; second++) {
@@ -95,9 +105,20 @@ public record FaultComparison(List<SystemUnderTest> systems, int seconds, Path d
         }
         Thread.sleep(OVERLAP);
       }
+      // etcd exits when its disk is full.
+      if (fault == Fault.FULL_DISK && !cluster.member(victim).program().isAlive()) {
+        Files.writeString(Path.of(log + "-exit.log"), cluster.member(victim).program().errors());
+        var _ = cluster.restart(victim);
+      }
       var result =
-          new Result(fault, role, client.result(Experience.class), direct.result(Experience.class));
+          new Result(
+              fault,
+              role,
+              client.result(Experience.class),
+              listing.result(Experience.class),
+              direct.result(Experience.class));
       Files.writeString(Path.of(log + "-service.log"), client.program().errors());
+      Files.writeString(Path.of(log + "-listing.log"), listing.program().errors());
       Files.writeString(Path.of(log + "-direct.log"), direct.program().errors());
       System.err.printf(
           "%s on m%d at %s: ready by second %s, %s%n", name, victim, begun, ready, result);
@@ -115,7 +136,7 @@ public record FaultComparison(List<SystemUnderTest> systems, int seconds, Path d
   }
 
   /// Returns when the client holds its lock. A line with a number of seconds starts its calls.
-  private static GoProgram connect(String address) {
-    return new GoProgram(Program.command("setsid", "goclient", "faults", address));
+  private static GoProgram connect(String... addresses) {
+    return new GoProgram(Program.command("setsid", "goclient", "faults").with(addresses));
   }
 }

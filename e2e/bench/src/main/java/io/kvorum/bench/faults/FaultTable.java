@@ -16,7 +16,8 @@ import java.util.function.ToIntFunction;
 final class FaultTable {
 
   /// One fault on one member of one system.
-  record Result(Fault fault, String role, Experience behindService, Experience direct) {}
+  record Result(
+      Fault fault, String role, Experience behindService, Experience listing, Experience direct) {}
 
   private static final List<ToIntFunction<Experience>> COLUMNS =
       List.of(
@@ -36,6 +37,9 @@ final class FaultTable {
     A client behind the Service:
 
     %s
+    A client that lists all members:
+
+    %s
     A client that knows only the victim:
 
     %s\
@@ -44,6 +48,7 @@ final class FaultTable {
             seconds,
             String.join(" / ", systems),
             table(results, Result::behindService),
+            table(results, Result::listing),
             table(results, Result::direct));
   }
 

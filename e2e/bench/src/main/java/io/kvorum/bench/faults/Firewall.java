@@ -48,7 +48,8 @@ final class Firewall {
     run("nft", script.toString());
   }
 
-  private static String run(String... command) throws IOException {
+  /// Runs a command that must succeed, and returns its output.
+  static String run(String... command) throws IOException {
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     var output = new String(process.getInputStream().readAllBytes(), UTF_8);
     if (process.onExit().join().exitValue() != 0) {

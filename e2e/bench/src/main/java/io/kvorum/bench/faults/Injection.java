@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// A fault in a cluster of three, until it is closed. It uses only process IDs and addresses, so it
-/// is the same for every store.
+/// A fault in a cluster of three, until it is closed. It uses only process IDs, addresses and
+/// directories, so it is the same for every store.
 final class Injection implements AutoCloseable {
 
   private static final String SLOW_SYNC = "300ms";
@@ -19,9 +19,13 @@ final class Injection implements AutoCloseable {
       "trap 'kill -CONT $0; exit' TERM;"
           + " while kill -STOP $0; do sleep 0.45; kill -CONT $0; sleep 0.05; done";
 
+  /// It also takes the space that the member frees.
+  private static final String FILL =
+      "trap 'rm $0; exit' TERM; while [ -d ${0%/*} ]; do cat /dev/zero >>$0 2>/dev/null; sleep 0.1; done";
+
   private final BenchCluster cluster;
 
-  /// Each ends by itself when its member does.
+  /// Each ends by itself when its member or its directory is gone.
   private final List<Process> tools = new ArrayList<>();
 
   Injection(BenchCluster cluster) {
@@ -45,6 +49,7 @@ final class Injection implements AutoCloseable {
       }
       case SLOW_SYNCS -> delaySyncs(SLOW_SYNC, victim);
       case STALLED_DISK -> delaySyncs("3600s", victim);
+      case FULL_DISK -> start("sh", "-c", FILL, cluster.member(victim).dataDirectory() + "/filler");
       case STARVED_CPU -> start("sh", "-c", STARVE, pid(victim));
       case ALL_SLOW -> delaySyncs(SLOW_SYNC, 0, 1, 2);
       case QUORUM_LOST -> drop(others(victim).flatMap(other -> links(other, peer)));
@@ -113,6 +118,7 @@ final class Injection implements AutoCloseable {
   public void close() throws IOException {
     boolean lasted = tools.stream().allMatch(Process::isAlive);
     tools.forEach(Process::destroy);
+    tools.forEach(tool -> tool.onExit().join());
     drop(Stream.empty());
     delay(Stream.empty());
     if (!lasted) {

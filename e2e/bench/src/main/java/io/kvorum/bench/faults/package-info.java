@@ -1,4 +1,4 @@
-/// Injects gray failures, and measures what a stock client behind a Service gets.
+/// Injects gray failures, and measures what stock clients get.
 @NullMarked
 package io.kvorum.bench.faults;
 

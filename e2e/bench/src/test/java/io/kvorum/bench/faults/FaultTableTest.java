@@ -16,16 +16,18 @@ final class FaultTableTest {
     var bad = new Experience(new TreeMap<>(Map.of(0, 8, 44, 1)), Map.of("a", 3, "b", 4), true, 5);
     var results =
         List.of(
-            new Result(Fault.SLOW_SYNCS, "follower", bad, good),
-            new Result(Fault.SLOW_SYNCS, "leader", good, good),
-            new Result(Fault.SLOW_SYNCS, "follower", good, good),
-            new Result(Fault.SLOW_SYNCS, "leader", good, bad));
+            new Result(Fault.SLOW_SYNCS, "follower", bad, good, good),
+            new Result(Fault.SLOW_SYNCS, "leader", good, good, good),
+            new Result(Fault.SLOW_SYNCS, "follower", good, bad, good),
+            new Result(Fault.SLOW_SYNCS, "leader", good, good, bad));
 
     assertThat(FaultTable.text(List.of("one", "two"), 45, results).lines())
         .containsSubsequence(
             "Each fault lasts 45 seconds. Each cell shows one / two.",
             "| `slow-syncs` | follower |       2 / 0 |          45 / 0 |        7 / 0 |      1 / 0 |         5 / 0 |",
             "| `slow-syncs` | leader   |       0 / 0 |           0 / 0 |        0 / 0 |      0 / 0 |         0 / 0 |",
+            "A client that lists all members:",
+            "| `slow-syncs` | follower |       0 / 2 |          0 / 45 |        0 / 7 |      0 / 1 |         0 / 5 |",
             "A client that knows only the victim:",
             "| `slow-syncs` | leader   |       0 / 2 |          0 / 45 |        0 / 7 |      0 / 1 |         0 / 5 |");
   }
