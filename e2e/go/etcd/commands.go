@@ -84,7 +84,7 @@ func (c *commandedClient) run(command string, words []string) (int64, error) {
 func (c *commandedClient) connect(words []string) (err error) {
 	c.timeout = must(time.ParseDuration(words[6] + "s"))
 	c.etcd, err = clientv3.New(*must(clientv3.NewClientConfig(&clientv3.ConfigSpec{
-		Endpoints:   words[:1],
+		Endpoints:   strings.Split(words[0], ","),
 		Secure:      &clientv3.SecureConfig{Cacert: words[1], Cert: words[2], Key: words[3]},
 		Auth:        &clientv3.AuthConfig{Username: words[4], Password: words[5]},
 		DialTimeout: c.timeout,

@@ -212,7 +212,8 @@ public final class Application implements Closeable {
   }
 
   private void report(Harm.Kind kind, String detail) {
-    harms.accept(new Harm(library.name(), kind, plan.name() + ": " + detail));
+    String client = library.name() + (access.endpoints().size() > 1 ? " with a list" : "");
+    harms.accept(new Harm(client, kind, plan.name() + ": " + detail));
   }
 
   /// Each session has its own lock, so that it does not wait for the last one's lease.

@@ -41,16 +41,20 @@ public interface ClientLibrary {
 
   String name();
 
+  /// Whether a client can have more than one endpoint.
+  boolean takesList();
+
   /// Opens a client. The timeout applies to each call.
   Connection connect(Access access, Duration timeout, Consumer<Notice> notices) throws IOException;
 
   /// Starts every library. The closer ends them.
   static List<ClientLibrary> startAll(Closer closer) throws IOException {
     return List.of(
-        closer.register(new LibraryProcess("go", "goclient", "commands")),
+        closer.register(new LibraryProcess("go", /* takesList= */ true, "goclient", "commands")),
         new JetcdLibrary(),
-        closer.register(new LibraryProcess("python-etcd3", "pyclient", "etcd3")),
-        closer.register(new LibraryProcess("aetcd", "pyclient", "aetcd")),
-        closer.register(new LibraryProcess("node-etcd3", "nodeclient")));
+        closer.register(
+            new LibraryProcess("python-etcd3", /* takesList= */ false, "pyclient", "etcd3")),
+        closer.register(new LibraryProcess("aetcd", /* takesList= */ false, "pyclient", "aetcd")),
+        closer.register(new LibraryProcess("node-etcd3", /* takesList= */ true, "nodeclient")));
   }
 }

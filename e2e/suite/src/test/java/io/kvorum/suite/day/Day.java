@@ -32,6 +32,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.IntStream;
 
 /// The ordinary day of one product. Each library has a busy and an idle application on each member.
+/// If it takes a list of endpoints, it has two more that list all members.
 final class Day {
   /// Shorter than the day, so a token lasts only by its use.
   private static final Duration TOKEN_TTL = Duration.ofSeconds(30);
@@ -127,15 +128,30 @@ final class Day {
         applications.startIdle(idle, busy);
         idleAt.put(site.member(i), idle);
       }
+      if (library.takesList()) {
+        startListing(library);
+      }
     }
     // A library's first call may time out while its code is loaded.
     harms.clear();
   }
 
+  private void startListing(ClientLibrary library) {
+    Access access = site.toAllMembers(library.name());
+    Application busy = application(library, access, "all", Habit.BUSY);
+    Application idle = application(library, access, "all", Habit.IDLE);
+    applications.start(busy);
+    applications.startIdle(idle, busy);
+    IntStream.range(0, Site.MEMBERS).forEach(i -> idleAt.put(site.member(i), idle));
+  }
+
   private Application application(ClientLibrary library, String user, int member, Habit habit) {
-    var plan =
-        new Application.Plan(habit + "-" + member, habit, form.callTimeout(), form.sessionTtl());
-    return new Application(library, site.access(user, member), plan, this::report);
+    return application(library, site.throughService(user, member), "" + member, habit);
+  }
+
+  private Application application(ClientLibrary library, Access access, String at, Habit habit) {
+    var plan = new Application.Plan(habit + "-" + at, habit, form.callTimeout(), form.sessionTtl());
+    return new Application(library, access, plan, this::report);
   }
 
   private void report(Harm harm) {

@@ -11,8 +11,10 @@ import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.WatchOption;
 import io.etcd.jetcd.support.Observers;
 import io.grpc.netty.GrpcSslContexts;
+import io.kvorum.suite.members.MemberProcess;
 import java.io.File;
 import java.io.IOException;
+import java.net.URI;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -30,13 +32,19 @@ final class JetcdLibrary implements ClientLibrary {
   }
 
   @Override
+  public boolean takesList() {
+    return true;
+  }
+
+  @Override
   public Connection connect(Access access, Duration timeout, Consumer<Notice> notices)
       throws IOException {
     Access.Tls tls = access.tls();
     Client client =
         Client.builder()
-            .endpoints("https://" + access.endpoint())
-            .authority(access.endpoint())
+            .endpoints(access.endpoints().stream().map(at -> URI.create("https://" + at)).toList())
+            .authority(
+                access.endpoints().size() > 1 ? MemberProcess.ANY : access.endpoints().getFirst())
             .sslContext(
                 GrpcSslContexts.forClient()
                     .trustManager(new File(tls.ca()))

@@ -31,11 +31,13 @@ final class LibraryProcess implements ClientLibrary, Closeable {
   private static final Duration BOUND = Duration.ofMinutes(2);
 
   private final String name;
+  private final boolean takesList;
   private final Program program;
   private final AtomicInteger serial = new AtomicInteger();
   private final Map<String, Remote> clients = new ConcurrentHashMap<>();
 
-  LibraryProcess(String name, String... command) throws IOException {
+  LibraryProcess(String name, boolean takesList, String... command) throws IOException {
+    this.takesList = takesList;
     this.name = name;
     Pipe output = Pipe.open();
     program =
@@ -63,6 +65,11 @@ final class LibraryProcess implements ClientLibrary, Closeable {
   }
 
   @Override
+  public boolean takesList() {
+    return takesList;
+  }
+
+  @Override
   public Connection connect(Access access, Duration timeout, Consumer<Notice> notices)
       throws IOException {
     var client = new Remote(notices);
@@ -71,7 +78,7 @@ final class LibraryProcess implements ClientLibrary, Closeable {
     try {
       client.call(
           "connect",
-          access.endpoint(),
+          String.join(",", access.endpoints()),
           tls.ca(),
           tls.certificate(),
           tls.key(),

@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /// Three members of either product, as on Kubernetes: with TLS, users, 1Gi of memory and a volume
-/// of 8Gi each. Clients reach them through proxies, so all come from one address.
+/// of 8Gi each. All clients come from one address, through a Service or directly.
 ///
 /// The Service has an address for each member, and prefers that member while it is ready. So it is
 /// not chance where a client is.
@@ -112,13 +112,21 @@ final class Site {
     }
   }
 
-  Access access(String user, int preferredMember) {
+  Access throughService(String user, int preferredMember) {
+    return access(List.of(service.endpoint(preferredMember)), user);
+  }
+
+  Access toAllMembers(String user) {
+    return access(cluster.members().stream().map(MemberProcess::endpoint).toList(), user);
+  }
+
+  private Access access(List<String> endpoints, String user) {
     var tls =
         new Access.Tls(
             certificates.file("ca.crt"),
             certificates.file("client.crt"),
             certificates.file("client-pkcs8.key"));
-    return new Access(service.endpoint(preferredMember), tls, user, password(user));
+    return new Access(endpoints, tls, user, password(user));
   }
 
   private static String password(String user) {

@@ -131,7 +131,7 @@ final class SoakCluster implements Closeable {
     Map<String, String> secret = UserClient.awaitSecret(kubernetes, name + "-app");
     var access =
         new Access(
-            kubernetes.service(name),
+            List.of(kubernetes.service(name)),
             new Access.Tls(
                 save(secret, "ca.crt"), save(secret, "tls.crt"), save(secret, "tls.key")),
             Objects.requireNonNull(secret.get("username")),

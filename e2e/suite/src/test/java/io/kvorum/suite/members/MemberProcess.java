@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class MemberProcess extends LocalMember {
 
   /// A name that the certificate of every member has.
-  static final String ANY = "member";
+  public static final String ANY = "member";
 
   /// What the name of the certificate ends with that its proxy shows to it.
   private static final String DIALLING = "-dialling";
