@@ -6,6 +6,7 @@ import static io.kvorum.node.server.Calls.putUntilDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.config.NodeConfig;
+import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.datadir.StopReason;
@@ -23,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -66,6 +68,26 @@ final class ComparisonTest {
     try (var cluster = LocalCluster.of(directory, 3).withComparisons(often)) {
       cluster.nodes().forEach(LocalCluster.Node::bootstrap);
       assertEnds(resumeAltered(cluster));
+    }
+  }
+
+  /// All that the others have, it has too, so their hashes agree.
+  @Test
+  void memberThatIsAhead_isFound() throws Exception {
+    var often = new NodeConfig.Comparisons(false, false, Duration.ofMillis(300));
+    try (var cluster = LocalCluster.of(directory, 3).withComparisons(often).start()) {
+      putUntilDone(cluster.leader(), "k", "value");
+      LocalCluster.Node ahead = cluster.follower();
+      assertThat(get(ahead, "k")).isEqualTo("value");
+      ahead.stop();
+      alter(
+          directory.resolve("m" + ahead.id),
+          (store, batch) -> {
+            AppliedState state = AppliedState.read(store.latest());
+            state.atRevision(state.revision() + 10).write(batch);
+          });
+      ahead.resume();
+      assertEnds(ahead);
     }
   }
 
@@ -136,18 +158,27 @@ final class ComparisonTest {
 
   /// Changes the last byte of the first live key's value.
   private static void alterRow(Path member) throws IOException {
+    alter(
+        member,
+        (store, batch) -> {
+          try (KvStore.Cursor cursor = store.latest().cursor(Space.LIVE, new byte[0], null)) {
+            assertThat(cursor.next()).isTrue();
+            byte[] row = cursor.value();
+            row[row.length - 1] ^= 1;
+            batch.put(Space.LIVE, cursor.key(), row);
+          }
+        });
+  }
+
+  private static void alter(Path member, BiConsumer<KvStore, KvStore.Batch> change)
+      throws IOException {
     Path generation;
     try (Stream<Path> generations = Files.list(member.resolve("state"))) {
       generation = generations.sorted().toList().getLast();
     }
     RocksStore store = RocksStore.open(generation, StoreSettings.DEFAULT, _ -> {});
     KvStore.Batch batch = store.newBatch();
-    try (KvStore.Cursor cursor = store.latest().cursor(Space.LIVE, new byte[0], null)) {
-      assertThat(cursor.next()).isTrue();
-      byte[] row = cursor.value();
-      row[row.length - 1] ^= 1;
-      batch.put(Space.LIVE, cursor.key(), row);
-    }
+    change.accept(store, batch);
     store.write(batch);
     store.flush();
     store.close();

@@ -26,6 +26,7 @@ import io.kvorum.node.core.kv.model.V2Command;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.PartialEntry;
+import io.kvorum.node.core.kv.store.RecentRevisions;
 import io.kvorum.node.core.kv.store.TenantUsage;
 import io.kvorum.node.core.kv.v2.V2Store;
 import java.util.ArrayList;
@@ -80,7 +81,7 @@ final class CommandApplier implements Access.Leases {
     return List.copyOf(alarms);
   }
 
-  List<Outcome> apply(List<Committed> batch) {
+  List<Outcome> apply(List<Committed> batch, RecentRevisions revisions) {
     var outcomes = new ArrayList<Outcome>(batch.size());
     workspace.writeCounts.storedBytes = new long[batch.size()];
     workspace.writeCounts.copiedBytes = new long[batch.size()];
@@ -101,6 +102,7 @@ final class CommandApplier implements Access.Leases {
       workspace.writeCounts.storedBytes[outcomes.size() - 1] = workspace.addedBytes() - before;
       workspace.endEntry();
       state = state.applied(entry.index(), entry.term());
+      revisions.add(entry.index(), state.revision());
       if (workspace.isFull()) {
         workspace.commit(state);
       }

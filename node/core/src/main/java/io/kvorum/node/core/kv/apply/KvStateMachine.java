@@ -11,6 +11,7 @@ import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.PartialEntry;
+import io.kvorum.node.core.kv.store.RecentRevisions;
 import io.kvorum.node.core.kv.store.RecentVersions;
 import io.kvorum.node.core.kv.store.WouldWaitException;
 import java.util.List;
@@ -35,6 +36,7 @@ public final class KvStateMachine {
   private final KvStore store;
   private final ApplyBounds bounds;
   private final ReadAhead readAhead;
+  private final RecentRevisions revisions = new RecentRevisions();
   private AppliedState state;
   private List<Alarm> alarms;
   private KeyCounts counts;
@@ -130,7 +132,7 @@ public final class KvStateMachine {
   /// Returns a view of the current state. The caller must close it.
   public ReadView view() {
 
-    var facts = new ReadView.Facts(alarms, accounts);
+    var facts = new ReadView.Facts(alarms, accounts, revisions);
     return new ReadView(store.snapshot(), state, facts, counts, readAhead.recent.view());
   }
 
@@ -139,7 +141,7 @@ public final class KvStateMachine {
   public Applied apply(List<Committed> batch) {
     Workspace workspace = workspace();
     var applier = new CommandApplier(workspace, state, alarms, accounts, bounds.answerBytes());
-    List<Outcome> outcomes = applier.apply(batch);
+    List<Outcome> outcomes = applier.apply(batch, revisions);
     if (applier.state().appliedIndex() > state.appliedIndex()) {
       commit(workspace, applier);
     }
@@ -154,7 +156,7 @@ public final class KvStateMachine {
     workspace.neverWait();
 
     var applier = new CommandApplier(workspace, state, alarms, accounts, bounds.answerBytes());
-    List<Outcome> outcomes = applier.apply(batch);
+    List<Outcome> outcomes = applier.apply(batch, revisions);
     if (applier.state().appliedIndex() > state.appliedIndex()) {
       workspace.commitAtOnce(applier.state());
       adopt(workspace, applier);

@@ -24,6 +24,7 @@ import io.kvorum.node.core.kv.store.CompactionProgress;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.MetaRows;
+import io.kvorum.node.core.kv.store.RecentRevisions;
 import io.kvorum.node.core.kv.store.RecentVersions;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StandbyRows;
@@ -35,6 +36,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
@@ -72,7 +74,7 @@ public final class ReadView implements AutoCloseable, Access.Leases {
   }
 
   /// The state that is kept in memory.
-  public record Facts(List<Alarm> alarms, Accounts accounts) {}
+  public record Facts(List<Alarm> alarms, Accounts accounts, RecentRevisions revisions) {}
 
   /// Retains the view for one more reader, unless the last one has already closed it.
   public boolean maybeRetain() {
@@ -96,6 +98,11 @@ public final class ReadView implements AutoCloseable, Access.Leases {
 
   public long appliedIndex() {
     return state.appliedIndex();
+  }
+
+  /// The revision after the entry at this index, if that was applied a moment ago.
+  public OptionalLong revisionAt(long index) {
+    return facts.revisions().at(index, state);
   }
 
   public long appliedTerm() {

@@ -3,9 +3,9 @@ package io.kvorum.node.server.cluster.corruption;
 import io.kvorum.node.core.raft.MemberId;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
 
 /// The result of comparing the members' state hashes.
@@ -35,13 +35,16 @@ sealed interface HashAgreement {
     };
   }
 
-  /// Compares the members' hashes of one revision.
-  static HashAgreement of(Map<MemberId, Integer> hashes, Collection<MemberId> voters) {
-    var votes = new TreeMap<Integer, Integer>();
+  /// A member's revision at the log index of a comparison, and its hash there.
+  record State(long revision, int hash) {}
+
+  /// Compares the members' states at one log index.
+  static HashAgreement of(Map<MemberId, State> hashes, Collection<MemberId> voters) {
+    var votes = new HashMap<State, Integer>();
     hashes.forEach(
         (member, hash) -> votes.merge(hash, voters.contains(member) ? 1 : 0, Integer::sum));
     int quorum = voters.size() / 2 + 1;
-    for (Map.Entry<Integer, Integer> state : votes.entrySet()) {
+    for (Map.Entry<State, Integer> state : votes.entrySet()) {
       if (state.getValue() >= quorum) {
         var wrong = new TreeSet<>(hashes.keySet());
         wrong.removeIf(member -> state.getKey().equals(hashes.get(member)));

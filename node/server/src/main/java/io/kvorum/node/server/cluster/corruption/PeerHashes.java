@@ -10,5 +10,5 @@ import java.util.concurrent.CompletableFuture;
 public interface PeerHashes {
   /// Fails exceptionally when the member can't be reached or has no such revision.
   CompletableFuture<Outcome.Hashed> of(
-      MemberId member, long revision, HashScope scope, Duration timeout);
+      MemberId member, HashPoint point, HashScope scope, Duration timeout);
 }

@@ -17,7 +17,7 @@ final class SharedHash {
   /// therefore hardly ever shared.
   private static final long LIFETIME_FACTOR = 10;
 
-  final long revision;
+  final HashPoint point;
   final CompletableFuture<Outcome.Hashed> result = new CompletableFuture<>();
 
   private final long compactRevision;
@@ -25,8 +25,8 @@ final class SharedHash {
   private boolean isComputed;
   private long expiresNanos;
 
-  SharedHash(long revision, long compactRevision, MemberId firstTaker) {
-    this.revision = revision;
+  SharedHash(HashPoint point, long compactRevision, MemberId firstTaker) {
+    this.point = point;
     this.compactRevision = compactRevision;
     takers.add(firstTaker);
   }
@@ -41,7 +41,7 @@ final class SharedHash {
   /// @param wanted the revision to hash, or 0 if any recent one will do
   /// @param compacted the current compact revision
   synchronized boolean tryClaim(MemberId member, long wanted, long compacted, long nowNanos) {
-    return (wanted == 0 || wanted == revision)
+    return (wanted == 0 || wanted == point.revision())
         && compacted == compactRevision
         && !result.isCompletedExceptionally()
         && (!isComputed || nowNanos - expiresNanos < 0)

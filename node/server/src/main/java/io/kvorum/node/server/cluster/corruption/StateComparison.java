@@ -33,10 +33,10 @@ import org.slf4j.LoggerFactory;
 /// Compares this member's state with the other members': after a start, after compactions, and when
 /// an alarm names it. Confined to the Raft loop.
 ///
-/// All members hash the same revision. If this member differs from the majority, it raises an alarm
-/// and stops, because it would serve wrong data. If another member differs, this one raises the
-/// alarm for it, and that member then runs its own comparison. A mismatch counts only if it is
-/// found twice. Without a majority, no member is blamed.
+/// All members hash the revision that they had at one log index. If this member differs from the
+/// majority, it raises an alarm and stops, because it would serve wrong data. If another member
+/// differs, this one raises the alarm for it, and that member then runs its own comparison. A
+/// mismatch counts only if it is found twice. Without a majority, no member is blamed.
 ///
 /// Only full comparisons lead to any of that. A partial one can only make a full one due.
 public final class StateComparison {
@@ -227,7 +227,7 @@ public final class StateComparison {
     Duration timeout =
         HASH_TIMEOUT.plusSeconds(views.stats().bytesInUse() / MIN_HASHED_BYTES_PER_SECOND);
     return hashes
-        .begin(0, scope, self)
+        .begin(HashPoint.RECENT, scope, self)
         .thenCompose(own -> {
           var others = new TreeMap<MemberId, CompletableFuture<Optional<Outcome.Hashed>>>();
           for (MemberId member : cluster.members().keySet()) {
@@ -235,7 +235,7 @@ public final class StateComparison {
               others.put(
                   member,
                   peers
-                      .of(member, own.revision, scope, timeout)
+                      .of(member, own.point, scope, timeout)
                       .handle((hashed, _) -> Optional.ofNullable(hashed)));
             }
           }
@@ -255,14 +255,25 @@ public final class StateComparison {
       Outcome.Hashed own,
       Map<MemberId, CompletableFuture<Optional<Outcome.Hashed>>> others,
       Cluster cluster) {
-    var comparable = new TreeMap<MemberId, Integer>();
-    comparable.put(self, own.hash());
+    var comparable = new TreeMap<MemberId, HashAgreement.State>();
+    comparable.put(self, new HashAgreement.State(own.hashedRevision(), own.hash()));
     others.forEach((member, answer) ->
         answer
             .join()
-            .filter(hashed -> hashed.compactRevision() == own.compactRevision())
-            .ifPresent(hashed -> comparable.put(member, hashed.hash())));
+            .flatMap(hashed -> comparableWith(own, hashed))
+            .ifPresent(state -> comparable.put(member, state)));
     return HashAgreement.of(comparable, cluster.membership().voters());
+  }
+
+  /// Hashes are comparable only until the next compaction, but revisions always are.
+  private static Optional<HashAgreement.State> comparableWith(
+      Outcome.Hashed own, Outcome.Hashed other) {
+    if (other.hashedRevision() != own.hashedRevision()) {
+      return Optional.of(new HashAgreement.State(other.hashedRevision(), 0));
+    }
+    return other.compactRevision() == own.compactRevision()
+        ? Optional.of(new HashAgreement.State(other.hashedRevision(), other.hash()))
+        : Optional.empty();
   }
 
   private HashAgreement concluded(HashAgreement agreement, long compacted) {
@@ -272,12 +283,18 @@ public final class StateComparison {
           raiseCorruptAlarm(self, this::end);
       case HashAgreement.Agreed(SortedSet<MemberId> wrong) -> {
         cleared = hasCorruptAlarm(views.alarms());
+        if (cleared) {
+          LOG.warn(
+              "this member's data agrees with the majority's, but it is not ready while the alarm"
+                  + " CORRUPT names it: run `alarm disarm`");
+        }
         wrong.forEach(member -> raiseCorruptAlarm(member, () -> {}));
       }
       case HashAgreement.Torn _ ->
           LOG.error(
               "the members' data differs and no majority agrees: compare them with"
-                  + " `endpoint hashkv --cluster`, and restore a backup if none can be trusted");
+                  + " `endpoint hashkv --cluster`, and keep all data directories; if none can be"
+                  + " trusted, restore every member from the same backup");
       case HashAgreement.Unknown _ -> {}
     }
     return agreement;
@@ -285,7 +302,8 @@ public final class StateComparison {
 
   private void raiseCorruptAlarm(MemberId member, Runnable then) {
     LOG.error(
-        "the data of member {} differs from the majority's; remove that member and add a new one",
+        "the data of member {} differs from the majority's; keep its data directory until you have"
+            + " checked that the majority's data is right, and then replace that member",
         member);
     if (views.alarms().contains(corruptAlarm(member))) {
       then.run();

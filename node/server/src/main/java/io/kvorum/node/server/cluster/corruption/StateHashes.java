@@ -13,6 +13,7 @@ import io.kvorum.node.server.pipeline.PendingCall;
 import io.kvorum.node.server.pipeline.RaftStage;
 import io.kvorum.node.storage.rocksdb.ThreadPriority;
 import io.kvorum.node.transport.rpc.ApiError;
+import java.util.OptionalLong;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -49,15 +50,13 @@ public final class StateHashes implements AutoCloseable {
     reader.allowCoreThreadTimeOut(true);
   }
 
-  /// Returns the hash at a revision for a member's comparison, after a read barrier.
-  public CompletableFuture<Outcome.Hashed> at(long revision, HashScope scope, MemberId asker) {
-    return begin(revision, scope, asker).thenCompose(hash -> hash.result);
+  /// Returns the hash at a point for a member's comparison, after a read barrier.
+  public CompletableFuture<Outcome.Hashed> at(HashPoint point, HashScope scope, MemberId asker) {
+    return begin(point, scope, asker).thenCompose(hash -> hash.result);
   }
 
   /// Starts a hash after a read barrier, or joins a recent one. Only full hashes are shared.
-  ///
-  /// @param revision 0 for the current one, or that of the recent hash
-  CompletableFuture<SharedHash> begin(long revision, HashScope scope, MemberId asker) {
+  CompletableFuture<SharedHash> begin(HashPoint point, HashScope scope, MemberId asker) {
     var begun = new CompletableFuture<SharedHash>();
     raftStage.submit(
         new Request.Read(
@@ -67,27 +66,39 @@ public final class StateHashes implements AutoCloseable {
                 if (answer instanceof Answer.Rejected rejected) {
                   begun.completeExceptionally(new CallFailedException(ApiErrors.of(rejected)));
                 } else {
-                  begun.complete(joinOrStart(revision, scope, asker));
+                  begun.complete(joinOrStart(point, scope, asker));
                 }
               }
             }));
     return begun;
   }
 
-  private synchronized SharedHash joinOrStart(long revision, HashScope scope, MemberId asker) {
+  private synchronized SharedHash joinOrStart(HashPoint asked, HashScope scope, MemberId asker) {
     try (ReadView view = views.retain()) {
+      HashPoint own = ownPoint(asked, view);
       long compacted = view.compactRevision();
       boolean isFull = scope.equals(HashScope.ALL);
       if (isFull
           && latest != null
-          && latest.tryClaim(asker, revision, compacted, System.nanoTime())) {
+          && latest.tryClaim(
+              asker, asked.revision() == 0 ? 0 : own.revision(), compacted, System.nanoTime())) {
         return latest;
       }
-      var hash = new SharedHash(revision > 0 ? revision : view.revision(), compacted, asker);
+      var hash = new SharedHash(own, compacted, asker);
       latest = isFull ? hash : latest;
       offer(hash, scope, views.retain());
       return hash;
     }
+  }
+
+  private static HashPoint ownPoint(HashPoint asked, ReadView view) {
+    if (asked.revision() == 0) {
+      return new HashPoint(view.appliedIndex(), view.revision());
+    }
+    OptionalLong revision = view.revisionAt(asked.index());
+    return revision.isPresent()
+        ? new HashPoint(asked.index(), revision.getAsLong())
+        : new HashPoint(0, asked.revision());
   }
 
   /// The view is taken now, because a compaction may come while an earlier hash runs.
@@ -107,7 +118,7 @@ public final class StateHashes implements AutoCloseable {
         ThreadPriority.lowerCurrent();
       }
       // The store cannot close while the view is open.
-      if (view.hash(hash.revision, scope, () -> !reader.isShutdown()).orElse(null)
+      if (view.hash(hash.point.revision(), scope, () -> !reader.isShutdown()).orElse(null)
           instanceof Outcome.Hashed found) {
         hash.computed(began, System.nanoTime());
         hash.result.complete(found);

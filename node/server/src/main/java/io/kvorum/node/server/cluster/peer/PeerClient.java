@@ -27,6 +27,7 @@ import io.kvorum.node.proto.peer.TokenUses;
 import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.api.PromotionCalls;
 import io.kvorum.node.server.api.lease.LeaderCalls;
+import io.kvorum.node.server.cluster.corruption.HashPoint;
 import io.kvorum.node.server.cluster.corruption.PeerHashes;
 import io.kvorum.node.server.cluster.revisionclock.PeerClocks;
 import io.kvorum.node.server.pipeline.RaftStage;
@@ -144,10 +145,11 @@ public final class PeerClient implements LeaderCalls, PromotionCalls, PeerHashes
 
   @Override
   public CompletableFuture<Outcome.Hashed> of(
-      MemberId member, long revision, HashScope scope, Duration timeout) {
+      MemberId member, HashPoint point, HashScope scope, Duration timeout) {
     var request =
         HashStateRequest.newBuilder()
-            .setRevision(revision)
+            .setIndex(point.index())
+            .setRevision(point.revision())
             .setRecentFrom(scope.recentFrom())
             .setSliceFrom(scope.sliceFrom())
             .setSliceBytes(scope.sliceBytes())

@@ -43,6 +43,7 @@ import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.api.auth.TokenTable;
 import io.kvorum.node.server.api.lease.LeaderCalls.TimeToLive;
 import io.kvorum.node.server.api.lease.LeaseRequests;
+import io.kvorum.node.server.cluster.corruption.HashPoint;
 import io.kvorum.node.server.cluster.corruption.StateHashes;
 import io.kvorum.node.server.cluster.peer.PeerHeaders.Sender;
 import io.kvorum.node.server.pipeline.LatestView;
@@ -329,7 +330,10 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     var scope =
         new HashScope(request.getRecentFrom(), request.getSliceFrom(), request.getSliceBytes());
     finish(
-        hashes.at(request.getRevision(), scope, PeerInterceptor.SENDER.get().from()),
+        hashes.at(
+            new HashPoint(request.getIndex(), request.getRevision()),
+            scope,
+            PeerInterceptor.SENDER.get().from()),
         client,
         hashed ->
             StateHash.newBuilder()

@@ -13,13 +13,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Who is accused, and when nobody can be.
 final class HashAgreementTest {
 
-  /// @param hashes of members 1, 2, …; `-` is one that could not be asked, `L` before one a learner
+  /// @param hashes of members 1, 2, …; `-` is one that could not be asked, `L` before one a
+  ///   learner, and `+` a member at a later revision
   /// @param wrong the accused, or why there is none
   @ParameterizedTest
   @CsvSource({
     "a a a, none",
     "a a b, 3",
     "b a a, 1",
+    "a a +a, 3",
     "a a -, none",
     "a - -, unknown",
     "a b -, torn",
@@ -36,7 +38,7 @@ final class HashAgreementTest {
   })
   void accused(String hashes, String wrong) {
     List<String> texts = Arrays.asList(hashes.split(" ", -1));
-    var known = new TreeMap<MemberId, Integer>();
+    var known = new TreeMap<MemberId, HashAgreement.State>();
     var voters = new TreeSet<MemberId>();
     for (int i = 0; i < texts.size(); i++) {
       var member = new MemberId(i + 1);
@@ -45,7 +47,9 @@ final class HashAgreementTest {
         voters.add(member);
       }
       if (!text.equals("-")) {
-        known.put(member, (int) text.charAt(text.length() - 1));
+        known.put(
+            member,
+            new HashAgreement.State(text.startsWith("+") ? 2 : 1, text.charAt(text.length() - 1)));
       }
     }
     HashAgreement expected =

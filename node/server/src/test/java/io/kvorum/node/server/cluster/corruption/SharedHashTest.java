@@ -14,7 +14,7 @@ final class SharedHashTest {
   private static final MemberId SECOND = new MemberId(2);
   private static final MemberId THIRD = new MemberId(3);
 
-  private final SharedHash hash = new SharedHash(REVISION, COMPACTED, FIRST);
+  private final SharedHash hash = new SharedHash(new HashPoint(100, REVISION), COMPACTED, FIRST);
 
   @Test
   void eachMember_getsItOnce_soAConfirmationReadsAgain() {
