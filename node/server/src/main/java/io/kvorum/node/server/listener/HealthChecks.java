@@ -87,9 +87,9 @@ final class HealthChecks {
 
   /// A fenced member stays ready: it serves reads, renews leases, and can be recovered.
   private String corruption() {
-    return status.currentStatus().alarms().stream()
+    return status.currentStatus().alarmsInEffect().stream()
             .filter(alarm -> !Phases.isFence(alarm.memberId()))
-            .anyMatch(alarm -> alarm.kind() == AlarmRaised.Kind.CORRUPT && !alarm.isItsOwn())
+            .anyMatch(alarm -> alarm.kind() == AlarmRaised.Kind.CORRUPT)
         ? "alarm activated: CORRUPT"
         : "";
   }

@@ -26,8 +26,8 @@ final class HealthEndpoint {
     List<String> excluded = call.parameters("exclude");
     boolean serializable = call.parameter("serializable").equals("true");
     LocalStatus.Summary summary = status.currentStatus();
-    for (LocalStatus.AlarmRaised alarm : summary.alarms()) {
-      if (!alarm.isItsOwn() && !excluded.contains(alarm.kind().name())) {
+    for (LocalStatus.AlarmRaised alarm : summary.alarmsInEffect()) {
+      if (!excluded.contains(alarm.kind().name())) {
         return MemberHttpHandler.done(unhealthy("ALARM " + alarm.kind().name()));
       }
     }

@@ -58,6 +58,13 @@ public interface LocalStatus {
     public boolean leader() {
       return leaderId == memberId;
     }
+
+    /// The alarms that concern this member: those of the whole cluster, and those that name it.
+    public List<AlarmRaised> alarmsInEffect() {
+      return alarms.stream()
+          .filter(alarm -> !alarm.isItsOwn() || alarm.memberId() == memberId)
+          .toList();
+    }
   }
 
   /// An alarm of one member.

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.TestFactory;
 
 /// What curl prints, with headers, for each page and each state of a member.
 ///
-/// - `member [no-leader] [learner] [NOSPACE] [CORRUPT] [no-version] [local=…] [quorum=…]` sets the
-///   state, all else being well.
+/// - `member [no-leader] [learner] [NOSPACE] [CORRUPT] [differs] [other-differs] [no-version]
+///   [local=…] [quorum=…]` sets the state, all else being well.
 /// - `curl <arguments> <path>` asks the client port, `metrics-port <path>` the metrics port.
 @Tag("store")
 final class HttpEndpointsGoldenIT {
@@ -77,6 +77,8 @@ final class HttpEndpointsGoldenIT {
             case "no-leader" -> listeners.member.leaderId = 0;
             case "learner" -> listeners.member.learner = true;
             case "no-version" -> listeners.member.clusterVersion = Optional.empty();
+            case "differs" -> alarms.add(new AlarmRaised(1, AlarmRaised.Kind.CORRUPT, true));
+            case "other-differs" -> alarms.add(new AlarmRaised(2, AlarmRaised.Kind.CORRUPT, true));
             case String alarm ->
                 alarms.add(new AlarmRaised(1, AlarmRaised.Kind.valueOf(alarm), false));
           }
