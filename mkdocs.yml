@@ -222,3 +222,4 @@ nav:
           - decisions/0019-fencing-by-alarm.md
           - decisions/0020-one-writer-per-timeline.md
           - decisions/0021-the-store-records-its-ancestry.md
+          - decisions/0022-members-compare-their-lineage.md

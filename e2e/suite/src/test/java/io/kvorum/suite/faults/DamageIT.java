@@ -47,9 +47,9 @@ final class DamageIT {
   private static final int WRITINGS = Effort.choose(3, 5);
 
   private static final String REPLACE =
-      "remove this member from the cluster, delete its data directory and add a new member";
+      "move the data directory aside and keep it; if a majority of the members is healthy, remove this member";
   private static final int CONFIGURATION = 1;
-  private static final String DELETE = "delete the data directory";
+  private static final String KEEP = "keep the data directory until";
   private static final String ROLLBACK = "start the newer version again";
 
   @TempDir private Path directory;
@@ -88,7 +88,7 @@ final class DamageIT {
             m -> Files.writeString(m.resolve("REMOVED"), "yes\n"),
             0,
             "permanently removed",
-            DELETE));
+            KEEP));
   }
 
   /// The same files, damaged in other places or ways.

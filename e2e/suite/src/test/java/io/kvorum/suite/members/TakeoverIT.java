@@ -48,6 +48,35 @@ final class TakeoverIT {
     }
   }
 
+  /// Each tool skips the revisions in its own way. A member that joins learns the origin too.
+  @Test
+  void oneBackup_formsOneCluster_whicheverToolRestoresAndBumpsIt() {
+    Path backup = backupOfEtcd();
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 2)) {
+      String[] bump = {"--bump-revision=1000", "--mark-compacted"};
+      Backup.restore(cluster.member(0), Product.ETCD, cluster.initialCluster(), backup, bump);
+      Backup.restore(cluster.member(1), Product.KVORUM, cluster.initialCluster(), backup, bump);
+      cluster.start("--strict-reconfig-check=false");
+
+      MemberProcess joiner = cluster.newMember("joiner");
+      cluster.succeedAt(
+          cluster.member(0).endpoint(),
+          "member",
+          "add",
+          "joiner",
+          "--peer-urls=" + joiner.peerUrl());
+      for (int start = 0; start < 2; start++) {
+        joiner.start(cluster.initialCluster(), "existing");
+        joiner.awaitHealthy();
+      }
+      for (MemberProcess member : cluster.members()) {
+        assertThat(cluster.succeedAt(member.endpoint(), "get", "key", "-w=json"))
+            .contains("\"revision\":1002,");
+        assertThat(member.program().errors()).doesNotContain("hold different data");
+      }
+    }
+  }
+
   @Test
   void interruptedTakeover_isRepeatedOrFinished() throws IOException {
     Path backup = backupOfEtcd();

@@ -6,7 +6,8 @@ public enum ExitCode {
   REMOVED(
       0,
       "or: this member was removed from its cluster and cannot run again",
-      "delete the data directory; add a new member if you need one"),
+      "keep the data directory until you have checked that the cluster has all its data; add a new"
+          + " member if you need one"),
   FATAL(1, "bad configuration, or an error that has no code of its own", ""),
   UNKNOWN_FLAG(2, "unknown flag", ""),
   IDENTITY_LOST(
@@ -14,6 +15,15 @@ public enum ExitCode {
       "this member's data is lost, or the data belongs to another member: remove"
           + " the member from the cluster and add a new one",
       Remedy.REPLACE),
+  OTHER_HISTORY(
+      65,
+      "a majority of the members holds other data, because a data directory was restored, emptied"
+          + " or copied by hand; nothing was changed",
+      "keep this data directory and those of the other members, because each may hold the only"
+          + " copy of some writes; decide which data is right; if a majority serves that data,"
+          + " remove each other member from the cluster, move its directory aside and add a new"
+          + " member; otherwise move all directories aside and restore every member from the same"
+          + " backup"),
   DAMAGED_LOG(
       66,
       "the write-ahead log is damaged; the message names the file and the offset",
@@ -54,11 +64,11 @@ public enum ExitCode {
   /// Nested, because constants cannot use fields of their own class.
   private static final class Remedy {
     static final String REPLACE =
-        "if a majority of the members is healthy, remove this member from the"
-            + " cluster, delete its data directory and add a new member; otherwise"
-            + " restore a backup";
+        "move the data directory aside and keep it; if a majority of the members is healthy,"
+            + " remove this member from the cluster and add a new one; otherwise restore every"
+            + " member from the same backup";
     static final String AFTER_DAMAGE =
-        REPLACE + "; to read what is left of the last copy, start with --ignore-damage";
+        REPLACE + "; to read what is left of the last copy, start on it with --ignore-damage";
   }
 
   private final int code;

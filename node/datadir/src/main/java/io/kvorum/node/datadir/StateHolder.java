@@ -8,6 +8,7 @@ import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.core.replica.Lineage;
 import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.net.limits.OpenFiles;
 import io.kvorum.node.storage.rocksdb.RocksStore;
@@ -92,15 +93,16 @@ public final class StateHolder {
   public Content inspect(Path received) {
     Opened opened = open(received, _ -> {}, store -> load(store, 0));
     try (ReadView view = opened.kv().view()) {
-      return new Content(opened.kv().appliedIndex(), opened.kv().appliedTerm(), cluster(view));
+      return new Content(
+          opened.kv().appliedIndex(), opened.kv().appliedTerm(), cluster(view), Lineage.of(view));
     } finally {
       opened.store().flush();
       opened.store().close();
     }
   }
 
-  /// The log position and the members of a state.
-  public record Content(long appliedIndex, long appliedTerm, Cluster cluster) {}
+  /// The log position, the members and the lineage of a state.
+  public record Content(long appliedIndex, long appliedTerm, Cluster cluster, Lineage lineage) {}
 
   /// Switches to a received state at a position. The old state stays open until [#retireReplaced].
   /// The log must be reset; see [#logFollows]. Only the thread that applies entries may call it.

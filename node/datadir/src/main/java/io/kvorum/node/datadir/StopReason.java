@@ -11,6 +11,9 @@ public sealed interface StopReason {
   /// The log or state is corrupt.
   record Damaged(Throwable cause) implements StopReason {}
 
+  /// A majority of its cluster holds other data.
+  record OtherHistory(Throwable cause) implements StopReason {}
+
   /// The log, state or cluster requires a newer version of Kvorum.
   record Newer(Throwable cause) implements StopReason {}
 

@@ -7,6 +7,7 @@ import io.kvorum.node.core.log.DamagedLogException;
 import io.kvorum.node.core.log.DiskFailedException;
 import io.kvorum.node.core.log.IncompatibleLogException;
 import io.kvorum.node.core.raft.LostEntriesException;
+import io.kvorum.node.core.replica.OtherHistoryException;
 import io.kvorum.node.net.limits.OversizedEntries;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
 import java.io.UncheckedIOException;
@@ -23,6 +24,9 @@ public final class StopReasons {
         }
         case DamagedLogException _, LostEntriesException _ -> {
           return new StopReason.Damaged(cause);
+        }
+        case OtherHistoryException _ -> {
+          return new StopReason.OtherHistory(cause);
         }
         case FeatureLevelException _ -> {
           return new StopReason.Newer(failure);
@@ -52,6 +56,8 @@ public final class StopReasons {
                   ExitCode.DAMAGED_STATE,
                   "the state database is damaged: " + cause.getMessage(),
                   cause);
+      case StopReason.OtherHistory(Throwable cause) ->
+          new StartFailure(ExitCode.OTHER_HISTORY, String.valueOf(cause.getMessage()));
       case StopReason.Newer(Throwable cause) ->
           new StartFailure(ExitCode.NEWER_DATA, "a newer version is needed: " + cause.getMessage());
       case StopReason.Defect(Throwable cause) -> ofDefect(cause);

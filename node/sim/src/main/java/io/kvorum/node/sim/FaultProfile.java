@@ -45,6 +45,11 @@ record FaultProfile(
     return new FaultProfile(members, 0, true, 10, 0, 0, 5, 5, false, 50, 8192);
   }
 
+  /// A profile for [MixedDirectories]. Its logs are short, so that snapshots are sent too.
+  static FaultProfile mixed(int members) {
+    return new FaultProfile(members, 0, true, 10, 0, 0, 20, 20, false, 2, 2048);
+  }
+
   /// The same profile with a network that does not lose, duplicate or reorder messages.
   FaultProfile withFairLinks() {
     return new FaultProfile(

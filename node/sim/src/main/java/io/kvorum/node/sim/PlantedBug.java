@@ -48,6 +48,12 @@ public enum PlantedBug {
   /// A quorum probe succeeds at any peer that runs, with or without a quorum.
   PROBE_NEEDS_NO_QUORUM,
 
+  /// A restore does not record which backup it has restored.
+  RESTORES_WITHOUT_ORIGIN,
+
+  /// Members compare where their logs began, but not how they went on.
+  COMPARES_NO_EPOCHS,
+
   /// A client that is drained repeats its unanswered writes on the next member.
   REPEATS_WRITES_WHEN_SENT_AWAY,
 

@@ -76,6 +76,17 @@ final class SafetyChecker {
   private long highestAcknowledged = 1;
   private int acknowledged;
   private int delivered;
+  private boolean expectsOneHistory = true;
+
+  /// Ends the checks, for a run that has its own. All of them assume one history.
+  void allowSeveralHistories() {
+    expectsOneHistory = false;
+  }
+
+  /// Two members have found that their lineages conflict. No fault may lead to that.
+  void conflicted(String conflict) {
+    check(false, "members of one history fit each other", conflict);
+  }
 
   /// The highest index that some member has applied.
   long highestApplied() {
@@ -165,7 +176,7 @@ final class SafetyChecker {
     changes.forEach(this::changed);
   }
 
-  private static List<Event> events(Applied applied) {
+  private List<Event> events(Applied applied) {
     List<Event> events = applied.events();
     check(events != null, "the events of small batches are told", applied.outcomes());
     return events == null ? List.of() : events;
@@ -278,8 +289,8 @@ final class SafetyChecker {
             .formatted(view.revision(), highestAcknowledged, view.appliedIndex(), applied));
   }
 
-  private static void check(boolean holds, String property, Object detail) {
-    if (!holds) {
+  private void check(boolean holds, String property, Object detail) {
+    if (!holds && expectsOneHistory) {
       throw new Invariant.Violation(property + ": " + detail);
     }
   }

@@ -9,12 +9,18 @@ import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.log.DamagedLogException;
 import io.kvorum.node.core.log.DiskFailedException;
+import io.kvorum.node.core.log.SegmentFile;
 import io.kvorum.node.core.raft.LogPosition;
+import io.kvorum.node.core.raft.LostEntriesException;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.MemberRecord;
+import io.kvorum.node.core.replica.OtherHistoryException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -69,8 +75,11 @@ final class SimulatedMachine {
   /// The byte of its log in which a bit has flipped, as it was before.
   private @Nullable LogByte altered;
 
-  /// Whether it has noticed the flipped bit.
+  /// Whether it has stopped for good, because of a flipped bit or a replaced directory.
   private boolean broken;
+
+  /// Whether it has said that its directory and another member's do not fit.
+  private boolean complained;
 
   private boolean repaired;
   private long pausedUntil;
@@ -81,6 +90,10 @@ final class SimulatedMachine {
   private long durableCommit;
 
   private record LogByte(String file, int offset, byte value) {}
+
+  /// A copy of a data directory.
+  record Directory(
+      SortedMap<String, byte[]> log, MemoryStore store, @Nullable LogPosition installed) {}
 
   SimulatedMachine(MemberId id, List<MemberRecord> initialMembers, Simulation simulation) {
     this.id = id;
@@ -188,6 +201,13 @@ final class SimulatedMachine {
       onDamagedLog(damaged);
       disk.kill();
       end(RESTART_AFTER);
+    } catch (OtherHistoryException | LostEntriesException misfit) {
+      if (!simulation.plan.mixesDirectories()) {
+        throw misfit;
+      }
+      complain(misfit);
+      broken = true;
+      kill(RESTART_AFTER);
     } catch (DiskFailedException failure) {
       simulation.timeline.add(id, "stops:", failure);
       boolean pagesDropped = random.nextBoolean();
@@ -324,6 +344,47 @@ final class SimulatedMachine {
   void stall(long duration) {
     simulation.timeline.add(id, "disk stalls for", duration);
     stalledUntil = simulation.schedule.now() + duration;
+  }
+
+  /// Copies the directory as a kill would leave it.
+  Directory copyDirectory() {
+    var log = new TreeMap<String, byte[]>();
+    disk.names().forEach(name -> log.put(name, disk.content(name)));
+    return new Directory(log, store.crash(), installed);
+  }
+
+  void replaceDirectory(Directory directory, int restartAfter) {
+    kill(restartAfter);
+    simulation.timeline.add(id, "gets another directory", "");
+    disk.names().forEach(disk::lose);
+    directory
+        .log()
+        .forEach((name, content) -> {
+          SegmentFile file = disk.create(name);
+          file.write(0, ByteBuffer.wrap(content));
+          file.sync();
+        });
+    disk.syncDirectory();
+    store = directory.store().checkpoint();
+    installed = directory.installed();
+    broken = false;
+    complained = false;
+  }
+
+  void complain(Object reason) {
+    simulation.timeline.add(id, "says:", reason);
+    complained = true;
+  }
+
+  boolean hasComplained() {
+    return complained;
+  }
+
+  /// A member that has stopped gets another start, because its peers may fit it now.
+  void forgetComplaints() {
+    broken = false;
+    complained = false;
+    start();
   }
 
   /// Ends all faults and starts the process if it is down.

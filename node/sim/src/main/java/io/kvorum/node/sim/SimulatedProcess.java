@@ -33,6 +33,7 @@ import io.kvorum.node.core.replica.Answers;
 import io.kvorum.node.core.replica.ApplyWork;
 import io.kvorum.node.core.replica.Caller;
 import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.core.replica.Lineage;
 import io.kvorum.node.core.replica.LogRetention;
 import io.kvorum.node.core.replica.LogWork;
 import io.kvorum.node.core.replica.MemberRecord;
@@ -197,7 +198,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
         ids,
         new Replica.Start(
             cluster,
-            restored.applied().index(),
+            Lineage.of(applyStage.view()),
             KvStateMachine.MAX_FEATURE_LEVEL,
             new MemberRecord.Attributes(
                 "m" + machine.id, List.of(), "3.6.11", KvStateMachine.MAX_FEATURE_LEVEL)),
@@ -418,12 +419,13 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
     }
   }
 
-  void receive(MemberId from, PeerMessage message) {
+  void receive(MemberId from, Lineage lineage, PeerMessage message) {
     post(replica -> {
       if (!simulation.faultsHaveEnded() || !isHeartbeat(message)) {
         simulation.timeline.add(machine.id, "from", from, new Shown(message));
       }
-      if (!maybeAnswerWithoutQuorum(from, message)) {
+      if (replica.admits(from, lineage, conflict -> reject(from, conflict))
+          && !maybeAnswerWithoutQuorum(from, message)) {
         replica.receive(from, message);
       }
     });
@@ -442,6 +444,27 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
       return true;
     }
     return false;
+  }
+
+  /// Both sides learn of a conflict.
+  private void reject(MemberId peer, String conflict) {
+    simulation.oracle.conflicted(conflict);
+    conflictsWith(peer, conflict);
+    simulation.network.send(
+        machine.id,
+        peer,
+        () -> {
+          SimulatedProcess sender = simulation.process(peer);
+          if (sender != null) {
+            sender.conflictsWith(machine.id, conflict);
+          }
+        },
+        () -> {});
+  }
+
+  private void conflictsWith(MemberId peer, String conflict) {
+    machine.complain(conflict);
+    post(replica -> replica.conflictsWith(peer, conflict));
   }
 
   private static boolean isHeartbeat(PeerMessage message) {
@@ -507,8 +530,19 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
     if (hasEntries && machine.losesEntriesTo.contains(to)) {
       return;
     }
+    Lineage lineage = toldLineage();
     simulation.network.send(
-        machine.id, to, () -> simulation.deliver(machine.id, to, message), () -> unreachable(to));
+        machine.id,
+        to,
+        () -> simulation.deliver(machine.id, to, lineage, message),
+        () -> unreachable(to));
+  }
+
+  private Lineage toldLineage() {
+    Lineage own = replica.lineage();
+    return simulation.bug == PlantedBug.COMPARES_NO_EPOCHS
+        ? new Lineage(own.origin(), List.of(), own.committed())
+        : own.recent();
   }
 
   @Override
@@ -573,7 +607,10 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
             cluster(content).membership());
     simulation.timeline.add(machine.id, "has fetched", snapshot);
     fetched.put(snapshot, copy);
-    post(replica -> replica.snapshotFetched(offer, snapshot));
+    try (ReadView view = content.view()) {
+      Lineage lineage = Lineage.of(view);
+      post(replica -> replica.snapshotFetched(offer, snapshot, lineage));
+    }
   }
 
   MemoryStore takeFetched(Snapshot snapshot) {
@@ -597,6 +634,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
       case LeaseClients.Confirmation confirmation ->
           simulation.leases.answered(confirmation, answer);
       case LeaseClients.AwaitingCheckpoint asked -> simulation.leases.answered(asked, answer);
+      case MixedDirectories.Reader reader -> reader.answered(answer);
       case LessorCaller _ -> lessor.leadershipChecked();
       case Operator operator -> simulation.timeline.add(machine.id, operator.what(), answer);
       default -> throw new IllegalStateException("unknown caller: " + caller);

@@ -7,6 +7,7 @@ import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
 import io.kvorum.node.core.raft.RaftConfig;
+import io.kvorum.node.core.replica.Lineage;
 import io.kvorum.node.core.replica.MemberRecord;
 import io.kvorum.node.core.replica.MembershipRequest;
 import io.kvorum.node.core.replica.PeerMessage;
@@ -217,10 +218,10 @@ public final class Simulation {
   }
 
   /// Hands a message to a member, if it runs.
-  void deliver(MemberId from, MemberId to, PeerMessage message) {
+  void deliver(MemberId from, MemberId to, Lineage lineage, PeerMessage message) {
     SimulatedProcess process = process(to);
     if (process != null) {
-      process.receive(from, message);
+      process.receive(from, lineage, message);
     }
   }
 
@@ -239,6 +240,10 @@ public final class Simulation {
 
   private void carryOut() {
     bootstrap();
+    if (plan.mixesDirectories()) {
+      new MixedDirectories(this).run();
+      return;
+    }
     GrayFault.of(plan.seed()).ifPresent(fault -> new GrayFailure(this, fault).run());
     int next = 0;
     for (int tick = 0; tick < plan.faultProfile().ticks(); tick++) {
@@ -508,7 +513,7 @@ public final class Simulation {
               machine.isGone()
                   ? "left"
                   : machine.isBroken()
-                      ? "has lost its log"
+                      ? "cannot start"
                       : process == null ? "is down" : process.status())
           .append('\n');
     }

@@ -29,6 +29,10 @@ record SimulationPlan(
     if (GrayFault.of(seed).isPresent()) {
       return new SimulationPlan(seed, FaultProfile.fair(GrayFault.members(seed)), List.of());
     }
+    if (MixedDirectories.isOf(seed)) {
+      return new SimulationPlan(
+          seed, FaultProfile.mixed(MixedDirectories.members(seed)), List.of());
+    }
     SimulationPlan plan = withoutShortcuts(seed);
     boolean shortcuts = new Randomness(seed).stream(Randomness.Purpose.SHORTCUTS, 0).nextInt(4) > 0;
     return new SimulationPlan(seed, plan.faultProfile, plan.steps, shortcuts);
@@ -93,6 +97,10 @@ record SimulationPlan(
   /// Members assess their health in the runs of a [GrayFault], and in as many others.
   boolean assessesHealth() {
     return GrayFault.of(seed).isPresent() || GrayFault.of(seed + 8).isPresent();
+  }
+
+  boolean mixesDirectories() {
+    return MixedDirectories.isOf(seed) && faultProfile.ticks() == 0;
   }
 
   SimulationPlan with(FaultProfile other, List<PlanStep> fewer) {

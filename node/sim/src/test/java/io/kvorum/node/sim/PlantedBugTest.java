@@ -54,6 +54,8 @@ class PlantedBugTest {
       case OVERTAKES_APPLY_THREAD -> 1;
       case ANSWERS_BEFORE_PUBLISHING -> 1;
       case TELLS_ALL_OF_HELD_COMMIT -> 1;
+      case RESTORES_WITHOUT_ORIGIN -> MixedDirectories.seed(0);
+      case COMPARES_NO_EPOCHS -> MixedDirectories.seed(2);
       case REPEATS_WRITES_WHEN_SENT_AWAY -> GrayFault.STALLED_DISK.seed(0);
       case PROBE_NEEDS_NO_QUORUM -> GrayFault.QUORUM_LOST.seed(0);
       case LOSES_KEYS_WITH_DAMAGED_LOG -> 2876;

@@ -54,6 +54,12 @@ class SimulationTest {
     }
   }
 
+  @Test
+  void mixedDirectories_neverSplitTheData() {
+    Seeds.forEachSeed(
+        20, (number, _) -> Simulation.run(MixedDirectories.seed(number), PlantedBug.NONE));
+  }
+
   /// A simulation in which nothing happens finds nothing. Averages need many seeds, so their number
   /// is fixed.
   @Test

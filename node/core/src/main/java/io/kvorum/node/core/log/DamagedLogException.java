@@ -22,7 +22,7 @@ public final class DamagedLogException extends RuntimeException {
   private DamagedLogException(String damage, String path, long offset) {
     super(
         damage
-            + "; nothing was changed. If the other members are healthy, remove this member from the cluster, delete its data directory and add it again. Otherwise restore a backup");
+            + "; nothing was changed. If the other members are healthy, remove this member from the cluster, move its data directory aside and add it again. Otherwise keep the directory, and restore every member from the same backup");
     this.path = path;
     this.offset = offset;
   }

@@ -447,6 +447,34 @@ public final class Raft {
     return membership;
   }
 
+  public long committed() {
+    return log.committed();
+  }
+
+  public LogPosition lastPosition() {
+    return log.last();
+  }
+
+  /// The term of the entry at an index, or [LogView#UNKNOWN_TERM].
+  public long termAt(long index) {
+    return log.term(index);
+  }
+
+  /// The entry with which the leader of a term began. It must be in the log.
+  public Entry firstEntryOf(long leaderTerm) {
+    long before = 0;
+    long first = log.lastIndex();
+    while (first - before > 1) {
+      long middle = (before + first) >>> 1;
+      if (log.term(middle) < leaderTerm) {
+        before = middle;
+      } else {
+        first = middle;
+      }
+    }
+    return log.slice(first, first + 1, 1).getFirst();
+  }
+
   void restore(Snapshot snapshot) {
     log.restore(snapshot);
     restoring = snapshot;

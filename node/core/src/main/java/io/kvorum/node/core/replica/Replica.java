@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Connects Raft with callers, the log stage, the apply stage and the other members.
@@ -53,6 +54,9 @@ public final class Replica {
   /// How often a leader checks for abandoned snapshot transfers, in election timeouts.
   private static final int SNAPSHOT_CHECK_ELECTIONS = 3;
 
+  /// How long a conflict with a peer counts, in election timeouts.
+  private static final int CONFLICT_ELECTIONS = 5;
+
   private final ReplicaConfig config;
   private final Raft raft;
   private final RequestIds ids;
@@ -67,6 +71,8 @@ public final class Replica {
   private final LeadershipTransfers transfers;
   private final Health health;
   private final LogRetention retention;
+  private final LineageTracker lineage;
+  private final Conflicts conflicts;
 
   private final Proposals proposals = new Proposals();
   private final PendingReads reads = new PendingReads();
@@ -81,6 +87,7 @@ public final class Replica {
   private long firstOfTerm = Long.MAX_VALUE;
   private @Nullable SnapshotOffer fetching;
   private @Nullable Snapshot fetched;
+  private Lineage fetchedLineage = Lineage.NONE;
   private boolean upgradeInProgress;
   private boolean removed;
   private HealthState healthState = HealthState.HEALTHY;
@@ -126,10 +133,10 @@ public final class Replica {
 
   /// A replica's initial state.
   ///
-  /// @param applied the index that the state machine has applied
+  /// @param lineage that of the state, which names the index that it has applied
   /// @param attributes what this member publishes
   public record Start(
-      Cluster cluster, long applied, int featureLevel, MemberRecord.Attributes attributes) {}
+      Cluster cluster, Lineage lineage, int featureLevel, MemberRecord.Attributes attributes) {}
 
   /// The replica's outputs.
   public record Ports(Stages stages, PeerSender outbox, Answers answers, ReplicaEvents events) {}
@@ -139,8 +146,10 @@ public final class Replica {
     this.raft = raft;
     this.ids = ids;
     this.cluster = start.cluster();
-    this.applied = start.applied();
-    this.dispatched = start.applied();
+    this.applied = start.lineage().committed();
+    this.dispatched = applied;
+    this.lineage = new LineageTracker(raft, start.lineage());
+    this.conflicts = new Conflicts((long) CONFLICT_ELECTIONS * config.electionTicks());
     this.featureLevel = start.featureLevel();
     this.leadership = raft.status().leadership();
     this.publication = new Publication(config.self(), start.attributes());
@@ -229,7 +238,30 @@ public final class Replica {
     }
   }
 
-  /// Handles a message from another member.
+  /// Whether the messages that a peer has sent with this lineage may be passed to [#receive].
+  ///
+  /// @param onConflict is told why, if the peer is certainly of another history
+  public boolean admits(MemberId from, Lineage theirs, Consumer<String> onConflict) {
+    if (lineage.current().endsLike(theirs)) {
+      return true;
+    }
+    Lineage own = lineage.current().committedUpTo(raft.committed());
+    Optional<String> conflict = own.conflict(config.self(), from, theirs);
+    conflict.ifPresent(onConflict);
+    return conflict.isEmpty() && !own.isContradictedBy(theirs, raft.term());
+  }
+
+  /// This member or a peer has found that their lineages conflict.
+  ///
+  /// @throws OtherHistoryException if that is so for a majority, and this member has no leader
+  public void conflictsWith(MemberId peer, String conflict) {
+    List<String> withMajority = conflicts.add(peer, conflict, raft.membership(), tick);
+    if (!withMajority.isEmpty() && !raft.isLeader() && !contacts.isConnected(leadership.leader())) {
+      throw new OtherHistoryException(withMajority);
+    }
+  }
+
+  /// Handles a message from another member that it [#admits].
   public void receive(MemberId from, PeerMessage message) {
     if (stopped) {
       return;
@@ -275,15 +307,20 @@ public final class Replica {
   }
 
   private void install(SnapshotOffer offer, Snapshot snapshot) {
+    long before = raft.committed();
     raft.step(offer.from(), new Message.InstallSnapshot(offer.term(), snapshot));
+    if (raft.committed() > before) {
+      lineage.restart(fetchedLineage);
+    }
   }
 
   /// An offered snapshot was fetched completely and verified.
   ///
   /// @param content its actual position and membership, at least as new as the offer
-  public void snapshotFetched(SnapshotOffer offer, Snapshot content) {
+  public void snapshotFetched(SnapshotOffer offer, Snapshot content, Lineage ofContent) {
     fetching = null;
     fetched = content;
+    fetchedLineage = ofContent;
     if (!stopped) {
       install(offer, content);
     }
@@ -435,6 +472,7 @@ public final class Replica {
     }
     tick++;
     commits.tick();
+    lineage.noteCommit();
     raft.tick();
     expire(tick);
     transfers.expire(tick);
@@ -594,6 +632,8 @@ public final class Replica {
   }
 
   private void perform(Ready ready) {
+    // New epochs are looked up before their entries are applied.
+    var _ = lineage.current();
     if (ready.leadership() != null) {
       follow(ready.leadership());
     }
@@ -744,6 +784,12 @@ public final class Replica {
 
   public Leadership leadership() {
     return leadership;
+  }
+
+  /// What peers must know with this member's messages. It is the same object until it changes,
+  /// which a commit makes it do at the next tick.
+  public Lineage lineage() {
+    return lineage.current();
   }
 
   public Cluster cluster() {

@@ -184,7 +184,7 @@ final class ReplicaTest {
             false,
             10,
             Integer.MAX_VALUE);
-    var start = new Replica.Start(cluster, 0, 1, attributes);
+    var start = new Replica.Start(cluster, Lineage.NONE, 1, attributes);
     Answers told =
         (caller, answer) -> {
           if (caller instanceof Named(String name)) {
@@ -337,7 +337,7 @@ final class ReplicaTest {
     propose(replica, "p", 1, 0);
     run(replica, kept);
     Snapshot content = snapshot(2, 5);
-    replica.snapshotFetched(new SnapshotOffer(THIRD, 2, content), content);
+    replica.snapshotFetched(new SnapshotOffer(THIRD, 2, content), content, lineageAt(5));
     run(replica, kept);
     replica.receive(THIRD, heartbeat(3, 1));
     run(replica, kept);
@@ -419,12 +419,16 @@ final class ReplicaTest {
     return new PeerMessage.Consensus(new Message.InstallSnapshot(term, snapshot(1, index)));
   }
 
+  private static Lineage lineageAt(long index) {
+    return new Lineage(StateOrigin.EMPTY, List.of(), index);
+  }
+
   @Test
   void offerThatCrossesTheAcknowledgement_startsNoSecondFetch() {
     var kept = new Kept();
     Replica replica = replica(kept, 1, 2, 3);
     replica.receive(OTHER, offer(1, 5));
-    replica.snapshotFetched(kept.fetches.getFirst(), snapshot(1, 5));
+    replica.snapshotFetched(kept.fetches.getFirst(), snapshot(1, 5), lineageAt(5));
     for (long index = 6; index < 9; index++) {
       replica.receive(OTHER, offer(1, index));
       replica.advance();
@@ -447,7 +451,7 @@ final class ReplicaTest {
     Replica replica = replica(kept, 1, 2, 3);
     replica.receive(OTHER, offer(1, 3));
     replica.receive(THIRD, heartbeat(2, 1));
-    replica.snapshotFetched(kept.fetches.getFirst(), snapshot(1, 5));
+    replica.snapshotFetched(kept.fetches.getFirst(), snapshot(1, 5), lineageAt(5));
     run(replica, kept);
     replica.receive(THIRD, offer(2, applied));
     run(replica, kept);

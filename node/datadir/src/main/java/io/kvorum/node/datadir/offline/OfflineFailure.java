@@ -61,7 +61,8 @@ public final class OfflineFailure extends RuntimeException {
     String text = String.valueOf(failure.getMessage());
     return switch (failure.exitCode()) {
       case FATAL, UNKNOWN_FLAG, NEWER_DATA, REMOVED, NO_PERMISSION -> invalid(text);
-      case DAMAGED_LOG, DAMAGED_STATE, IDENTITY_LOST -> new OfflineFailure(Reason.DAMAGED, text);
+      case DAMAGED_LOG, DAMAGED_STATE, IDENTITY_LOST, OTHER_HISTORY ->
+          new OfflineFailure(Reason.DAMAGED, text);
       case DISK_FULL ->
           new OfflineFailure(
               Reason.DISK_FULL, text + "; the disk is full: free space, or use a larger one");

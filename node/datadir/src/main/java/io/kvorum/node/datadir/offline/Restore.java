@@ -3,6 +3,7 @@ package io.kvorum.node.datadir.offline;
 import io.kvorum.node.core.kv.apply.Compaction;
 import io.kvorum.node.core.kv.apply.HistoryImport;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.model.Lease;
@@ -162,26 +163,36 @@ public final class Restore {
             directory, StoreSettings.forHeap(Runtime.getRuntime().maxMemory()), _ -> {});
     try {
       RocksStore store = holder.current().store();
-      RestoreResult result = fill(file, store);
+      var checksum = new OriginChecksum();
+      RestoreResult result = fill(file, store, checksum);
       if (options.compact() > 0) {
         removeCompacted(store);
       }
       progress.begin("syncing the data directory");
-      InitialState.bootstrap(KvStateMachine.open(store), store, member.initialMembers());
+      InitialState.bootstrap(
+          KvStateMachine.open(store), store, member.initialMembers(), checksum.origin(result));
       return result;
     } finally {
       holder.close();
     }
   }
 
-  private RestoreResult fill(BackupContents file, KvStore store) {
+  private RestoreResult fill(BackupContents file, KvStore store, OriginChecksum checksum) {
     var filling = new HistoryImport(store);
-    long skippedTo = file.forEachChange(change -> filling.add(checked(change)));
+    long skippedTo =
+        file.forEachChange(change -> {
+          filling.add(checked(change));
+          checksum.add(change);
+        });
     BackupContents.Compaction found = file.compaction();
     List<Lease> leases = leases(file.leases(), filling.attachedLeases());
     boolean isStandby = migration.standby().closed();
     OperatorAccounts accounts = isStandby ? OperatorAccounts.UNCHANGED : options.accounts();
-    filling.addAccounts(accounts.applyTo(file.usersAndRoles()), isStandby);
+    Accounts.Copy usersAndRoles = accounts.applyTo(file.usersAndRoles());
+    filling.addAccounts(usersAndRoles, isStandby);
+    checksum.add(usersAndRoles);
+    leases.forEach(checksum::add);
+    checksum.add(migration);
     long revision = Math.max(Math.max(filling.revision(), skippedTo), found.scheduled());
     long compacted = compactRevision(found.scheduled(), revision);
     // A promotion that this copy has missed counts from the source's revision too.

@@ -91,6 +91,7 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
   void publish(Replica replica) {
     Leadership now = replica.leadership();
     raft.publish(now.term(), now.leader(), replica.committed());
+    raft.publish(replica.lineage());
     boolean alone = replica.readsAlone();
     if (alone != readsAlone) {
       readsAlone = alone;

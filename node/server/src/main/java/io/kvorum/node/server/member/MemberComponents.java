@@ -85,6 +85,9 @@ final class MemberComponents {
   ///
   /// @param ticker creates the task that runs at each of Raft's ticks
   void start(ReplicaEvents events, Supplier<Runnable> ticker) {
+    Replica replica = pipeline.replica(events);
+    // Even the first call to a peer must name the epochs that only the log has.
+    local.raft.publish(replica.lineage());
     peers.start();
     pipeline.log.start();
     pipeline.apply.start();
@@ -102,7 +105,7 @@ final class MemberComponents {
     Runnable ticked = ticker.get();
     local.raftStage.start(
         new RaftStage.Running(
-            pipeline.replica(events),
+            replica,
             pipeline.log.gauges(),
             pipeline.apply::appliedIndex,
             local.backend::publish,

@@ -11,6 +11,8 @@ import io.kvorum.node.core.raft.HardState;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.Restored;
 import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.core.replica.Lineage;
+import io.kvorum.node.core.replica.StateOrigin;
 import io.kvorum.node.datadir.InitialState;
 import io.kvorum.node.datadir.StateHolder;
 import io.kvorum.node.net.limits.OversizedEntries;
@@ -35,13 +37,14 @@ final class MemberRecovery {
   private MemberRecovery() {}
 
   /// The recovered log and state.
-  record Recovered(DiskLog log, Restored restored, Cluster cluster, int featureLevel) {}
+  record Recovered(
+      DiskLog log, Restored restored, Cluster cluster, Lineage lineage, int featureLevel) {}
 
   static Recovered recover(MemberConfig config, StateHolder stateHolder, DiskReserve reserve) {
     KvStateMachine kv = stateHolder.current().kv();
     if (config.bootstrapMode() instanceof BootstrapMode.NewCluster found
         && kv.appliedIndex() == 0) {
-      InitialState.bootstrap(kv, stateHolder.current().store(), found.members());
+      InitialState.bootstrap(kv, stateHolder.current().store(), found.members(), StateOrigin.EMPTY);
     }
     DiskLog log = openLog(config, kv, reserve);
     try (ReadView view = kv.view()) {
@@ -62,7 +65,7 @@ final class MemberRecovery {
               hardState,
               new LogPosition(kv.appliedTerm(), kv.appliedIndex()),
               cluster.membership());
-      return new Recovered(log, restored, cluster, view.featureLevel());
+      return new Recovered(log, restored, cluster, Lineage.of(view), view.featureLevel());
     } catch (RuntimeException | Error unusable) {
       log.stopMaintenance();
       throw unusable;

@@ -169,7 +169,7 @@ final class PipelineComponents {
         local.ids,
         new Replica.Start(
             storage.recovered.cluster(),
-            storage.recovered.restored().applied().index(),
+            storage.recovered.lineage(),
             storage.recovered.featureLevel(),
             attributes),
         new Replica.Ports(

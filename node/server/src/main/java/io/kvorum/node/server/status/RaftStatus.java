@@ -2,6 +2,7 @@ package io.kvorum.node.server.status;
 
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.core.replica.Lineage;
 import java.util.function.Supplier;
 
 /// Who this member is, who leads, and who else belongs to the cluster. Any thread may read it.
@@ -12,6 +13,7 @@ public final class RaftStatus {
   private volatile long term;
   private volatile long leaderId;
   private volatile long committedIndex;
+  private volatile Lineage lineage = Lineage.NONE;
 
   public RaftStatus(long clusterId, MemberId self, Supplier<Cluster> cluster) {
     this.clusterId = clusterId;
@@ -26,6 +28,19 @@ public final class RaftStatus {
       leaderId = leader.value();
     }
     committedIndex = committed;
+  }
+
+  /// Only the Raft loop calls this, once it runs.
+  @SuppressWarnings("ReferenceEquality") // Most runs leave the object as it is.
+  public void publish(Lineage current) {
+    if (current != lineage) {
+      lineage = current;
+    }
+  }
+
+  /// The same object until the lineage changes.
+  public Lineage lineage() {
+    return lineage;
   }
 
   public long clusterId() {

@@ -14,13 +14,17 @@ public final class RecordNames {
 
   public static final Bytes REMOVED = Bytes.utf8("removed/");
 
+  /// What a restored cluster began with.
+  public static final Bytes ORIGIN = Bytes.utf8("origin");
+
   private RecordNames() {}
 
-  /// Whether a record describes the members or their versions. `Command.ChangeRecords` must not
-  /// change those.
+  /// Whether a record describes the members, their versions or their origin.
+  /// `Command.ChangeRecords` must not change those.
   public static boolean isOfMembers(Bytes name) {
     String text = name.toString();
     return name.equals(CLUSTER_VERSION)
+        || name.equals(ORIGIN)
         || text.startsWith(ATTRIBUTES.toString())
         || text.startsWith(MEMBERS.toString())
         || text.startsWith(REMOVED.toString());

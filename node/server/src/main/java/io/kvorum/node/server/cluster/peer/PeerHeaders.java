@@ -1,14 +1,18 @@
 package io.kvorum.node.server.cluster.peer;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Metadata;
 import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.core.replica.Lineage;
+import io.kvorum.node.proto.peer.LogLineage;
 import io.kvorum.node.server.cluster.peer.ClusterProbe.Answer.Bootstrapping;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// The headers of calls between members: sender, receiver, cluster id and protocol version.
+/// The headers of calls between members: sender, receiver, cluster id, protocol version, and the
+/// sender's lineage.
 final class PeerHeaders {
   static final int PROTOCOL = 1;
 
@@ -17,6 +21,8 @@ final class PeerHeaders {
   private static final Metadata.Key<String> FROM = key("kvorum-from");
   private static final Metadata.Key<String> TO = key("kvorum-to");
   private static final Metadata.Key<String> URLS = key("kvorum-urls");
+  private static final Metadata.Key<byte[]> LINEAGE =
+      Metadata.Key.of("kvorum-lineage-bin", Metadata.BINARY_BYTE_MARSHALLER);
   private static final Metadata.Key<String> REJECTION = key("kvorum-rejection");
   private static final Metadata.Key<String> BOOTSTRAPPING = key("kvorum-bootstrapping");
 
@@ -27,7 +33,13 @@ final class PeerHeaders {
   }
 
   /// The sender of a call, and the intended receiver.
-  record Sender(int protocol, long clusterId, MemberId from, MemberId to, List<String> urls) {
+  record Sender(
+      int protocol,
+      long clusterId,
+      MemberId from,
+      MemberId to,
+      List<String> urls,
+      Lineage lineage) {
     Sender {
       urls = List.copyOf(urls);
     }
@@ -38,6 +50,7 @@ final class PeerHeaders {
     PROTOCOL,
     CLUSTER,
     RECEIVER,
+    HISTORY,
     REMOVED;
 
     private String text() {
@@ -52,6 +65,7 @@ final class PeerHeaders {
     headers.put(FROM, sender.from().toString());
     headers.put(TO, sender.to().toString());
     headers.put(URLS, String.join(",", sender.urls()));
+    headers.put(LINEAGE, LineageCodec.write(sender.lineage()).toByteArray());
     return headers;
   }
 
@@ -62,7 +76,8 @@ final class PeerHeaders {
     String from = headers.get(FROM);
     String to = headers.get(TO);
     String urls = headers.get(URLS);
-    if (protocol == null || cluster == null || from == null || to == null) {
+    byte[] lineage = headers.get(LINEAGE);
+    if (protocol == null || cluster == null || from == null || to == null || lineage == null) {
       return null;
     }
     try {
@@ -71,8 +86,9 @@ final class PeerHeaders {
           Long.parseUnsignedLong(cluster, 16),
           MemberId.parse(from),
           MemberId.parse(to),
-          urls == null || urls.isEmpty() ? List.of() : List.of(urls.split(",", -1)));
-    } catch (NumberFormatException malformed) {
+          urls == null || urls.isEmpty() ? List.of() : List.of(urls.split(",", -1)),
+          LineageCodec.read(LogLineage.parseFrom(lineage)));
+    } catch (NumberFormatException | InvalidProtocolBufferException malformed) {
       return null;
     }
   }

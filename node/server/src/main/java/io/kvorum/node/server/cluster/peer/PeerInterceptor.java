@@ -14,12 +14,14 @@ import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.server.cluster.peer.PeerHeaders.Rejection;
 import io.kvorum.node.server.cluster.peer.PeerHeaders.Sender;
 import io.kvorum.node.transport.logging.RateLimitedLog;
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/// Admits a peer call only if it comes from this cluster, is addressed to this member, and has a
-/// valid certificate.
+/// Admits a peer call only if it comes from this cluster and its history, is addressed to this
+/// member, and has a valid certificate.
 final class PeerInterceptor implements ServerInterceptor {
   /// The same text as in etcd.
   static final Status UNKNOWN_SENDER = Status.NOT_FOUND.withDescription("error sender not found");
@@ -30,6 +32,7 @@ final class PeerInterceptor implements ServerInterceptor {
   private final MemberId self;
   private final Predicate<MemberId> removed;
   private final Predicate<MemberId> known;
+  private final Function<Sender, Optional<String>> conflict;
   private final RateLimitedLog rejections =
       new RateLimitedLog(LoggerFactory.getLogger(PeerInterceptor.class));
   private final RateLimitedLog unreadable =
@@ -37,12 +40,18 @@ final class PeerInterceptor implements ServerInterceptor {
 
   /// @param removed whether a member was removed from the cluster, as far as this one knows
   /// @param known whether a member belongs to the cluster, or may do so
+  /// @param conflict why the sender is of another history, if it is
   PeerInterceptor(
-      long clusterId, MemberId self, Predicate<MemberId> removed, Predicate<MemberId> known) {
+      long clusterId,
+      MemberId self,
+      Predicate<MemberId> removed,
+      Predicate<MemberId> known,
+      Function<Sender, Optional<String>> conflict) {
     this.clusterId = clusterId;
     this.self = self;
     this.removed = removed;
     this.known = known;
+    this.conflict = conflict;
   }
 
   @Override
@@ -66,6 +75,13 @@ final class PeerInterceptor implements ServerInterceptor {
               new Metadata());
     }
     Rejection rejection = rejection(sender);
+    // A removal in another history must not stop the sender for good.
+    if (rejection == null || rejection == Rejection.REMOVED) {
+      Optional<String> found = conflict.apply(sender);
+      if (found.isPresent()) {
+        return rejected(call, otherHistory(found.get()), PeerHeaders.rejection(Rejection.HISTORY));
+      }
+    }
     if (rejection != null) {
       String reason = reason(rejection, sender);
       // Start scripts take these words of etcd to mean that this member was replaced. So only the
@@ -88,6 +104,10 @@ final class PeerInterceptor implements ServerInterceptor {
     }
     return Contexts.interceptCall(
         Context.current().withValue(SENDER, sender), new Named<>(call, sender), headers, next);
+  }
+
+  static Status otherHistory(String conflict) {
+    return Status.FAILED_PRECONDITION.withDescription(conflict);
   }
 
   private static String caller(Sender sender, ServerCall<?, ?> call) {
@@ -139,6 +159,7 @@ final class PeerInterceptor implements ServerInterceptor {
       case RECEIVER ->
           "the sender expects member %s at this address, but the receiver is member %s"
               .formatted(sender.to(), self);
+      case HISTORY -> "the sender holds different data";
       case REMOVED -> "the sender was removed from the cluster";
     };
   }

@@ -6,6 +6,7 @@ import io.kvorum.node.core.disk.DiskBudget.Disk;
 import io.kvorum.node.core.health.Report;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Message;
+import io.kvorum.node.core.replica.Lineage;
 import io.kvorum.node.core.replica.PeerMessage;
 import io.kvorum.node.proto.peer.MessageBatch;
 import io.kvorum.node.server.cluster.peer.PeerHeaders.Rejection;
@@ -62,6 +63,9 @@ final class PeerLink {
 
     /// The peer reports that this member was removed.
     void removalReportedBy(MemberId peer);
+
+    /// The peer reports that its lineage and this member's conflict.
+    void conflictReportedBy(MemberId peer, String conflict);
 
     void sent(MemberId peer, long bytes);
 
@@ -122,14 +126,14 @@ final class PeerLink {
     }
   }
 
-  void flush() {
-    flush(dialer.control());
-    flush(dialer.bulk());
+  void flush(Lineage lineage) {
+    flush(dialer.control(), lineage);
+    flush(dialer.bulk(), lineage);
   }
 
-  private static void flush(@Nullable PeerStream stream) {
+  private static void flush(@Nullable PeerStream stream, Lineage lineage) {
     if (stream != null) {
-      stream.flush();
+      stream.flush(lineage);
     }
   }
 
@@ -210,6 +214,10 @@ final class PeerLink {
     public void rejected(PeerAddress address, Rejection rejection, Status status) {
       if (rejection == Rejection.REMOVED) {
         owner.removalReportedBy(peer);
+        return;
+      }
+      if (rejection == Rejection.HISTORY) {
+        owner.conflictReportedBy(peer, String.valueOf(status.getDescription()));
         return;
       }
       rejections

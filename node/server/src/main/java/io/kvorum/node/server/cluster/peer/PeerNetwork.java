@@ -68,7 +68,8 @@ public final class PeerNetwork {
     this.hooks = hooks;
     MemberConfig.Identity identity = config.identity();
     List<String> urls = config.peers().advertiseUrls().stream().map(URI::toString).toList();
-    var self = new Self(identity.clusterId(), new MemberId(identity.memberId()), urls);
+    var self =
+        new Self(identity.clusterId(), new MemberId(identity.memberId()), urls, raft::lineage);
     var channels = new PeerChannels(port.loops(), raftStage.loop(), config.peers().tls());
     var toClientPorts = new PeerChannels(port.loops(), raftStage.loop(), config.quorumProbeTls());
     newProbe =
@@ -125,7 +126,11 @@ public final class PeerNetwork {
     var self = new MemberId(raft.memberId());
     var gate =
         new PeerInterceptor(
-            raft.clusterId(), self, id -> raft.cluster().isRemoved(id), transport::admits);
+            raft.clusterId(),
+            self,
+            id -> raft.cluster().isRemoved(id),
+            transport::admits,
+            transport::conflictWith);
     port.serve(ServerInterceptors.intercept(RequestDecoding.of(peers.bindService()), gate));
   }
 

@@ -13,6 +13,7 @@ import io.kvorum.node.core.kv.read.HashScope;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.core.replica.Lineage;
 import io.kvorum.node.core.replica.MembershipRequest;
 import io.kvorum.node.core.replica.PeerMessage;
 import io.kvorum.node.core.replica.Request;
@@ -59,6 +60,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -144,11 +146,14 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   private final class Inbound implements StreamObserver<MessageBatch> {
     private final Sender sender;
     private final ServerCallStreamObserver<Handshake> call;
+    private final Consumer<String> onConflict = this::conflicts;
+    private Lineage lineage;
     private boolean rejected;
 
     Inbound(Sender sender, ServerCallStreamObserver<Handshake> call) {
       this.sender = sender;
       this.call = call;
+      this.lineage = sender.lineage();
       call.setOnCancelHandler(this::ended);
     }
 
@@ -159,8 +164,11 @@ final class PeerService extends PeerGrpc.PeerImplBase {
         transport.recordDisk(sender.from(), batch.getDiskFreeBytes(), batch.getDiskTotalBytes());
         raftStage.reported(sender.from(), PeerCodec.readReport(batch.getHealth()));
       }
-      if (rejected || batch.getEnvelopesCount() == 0) {
+      if (rejected || (batch.getEnvelopesCount() == 0 && !batch.hasLineage())) {
         return;
+      }
+      if (batch.hasLineage()) {
+        lineage = LineageCodec.read(batch.getLineage());
       }
       var messages = new ArrayList<PeerMessage>(batch.getEnvelopesCount());
       try {
@@ -172,8 +180,22 @@ final class PeerService extends PeerGrpc.PeerImplBase {
         return;
       }
       messages.forEach(message -> transport.received(sender.from(), message));
-      raftStage.postLocally(
-          replica -> messages.forEach(message -> replica.receive(sender.from(), message)));
+      Lineage sentWith = lineage;
+      raftStage.postLocally(replica -> {
+        if (replica.admits(sender.from(), sentWith, onConflict)) {
+          messages.forEach(message -> replica.receive(sender.from(), message));
+        }
+      });
+    }
+
+    private void conflicts(String conflict) {
+      transport.conflictsWith(sender.from(), conflict);
+      // The stream may have ended since the batch arrived.
+      if (inbound.getOrDefault(sender.from(), Set.of()).contains(this)) {
+        reject(
+            PeerInterceptor.otherHistory(conflict),
+            PeerHeaders.rejection(PeerHeaders.Rejection.HISTORY));
+      }
     }
 
     /// Ends the stream. Messages that are already in flight may still arrive.

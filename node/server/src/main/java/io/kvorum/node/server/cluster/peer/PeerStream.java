@@ -5,6 +5,7 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.kvorum.node.core.replica.Lineage;
 import io.kvorum.node.proto.peer.Envelope;
 import io.kvorum.node.proto.peer.Handshake;
 import io.kvorum.node.proto.peer.MessageBatch;
@@ -24,6 +25,11 @@ final class PeerStream {
   private final Traffic traffic;
   private final ArrayDeque<Envelope> queue = new ArrayDeque<>();
   private long queuedBytes;
+
+  /// The lineage that the receiver has, or gets with the next batch.
+  private Lineage lineage = Lineage.NONE;
+
+  private boolean isLineageSent = true;
 
   /// The limits of the queue, and the bytes that a connection buffers before it is not ready.
   record Bounds(int maxEnvelopes, long maxBytes, int readyBytes) {
@@ -104,7 +110,17 @@ final class PeerStream {
     return lost;
   }
 
-  void flush() {
+  /// Sends what is queued. The receiver learns of a new lineage before any of it.
+  @SuppressWarnings("ReferenceEquality") // An unchanged lineage is the same object.
+  void flush(Lineage current) {
+    if (current != lineage) {
+      lineage = current;
+      isLineageSent = false;
+    }
+    flush();
+  }
+
+  private void flush() {
     while (!queue.isEmpty() && call.isReady()) {
       var batch = MessageBatch.newBuilder();
       long bytes = 0;
@@ -115,15 +131,23 @@ final class PeerStream {
       }
       queuedBytes -= bytes;
       traffic.sent(bytes);
-      call.sendMessage(batch.build());
+      call.sendMessage(withLineage(batch));
     }
+  }
+
+  private MessageBatch withLineage(MessageBatch.Builder batch) {
+    if (!isLineageSent) {
+      isLineageSent = true;
+      batch.setLineage(LineageCodec.write(lineage));
+    }
+    return batch.build();
   }
 
   /// Sends a batch without envelopes, unless the stream is congested.
   void sendSign(MessageBatch sign) {
     if (call.isReady()) {
       traffic.sent(sign.getSerializedSize());
-      call.sendMessage(sign);
+      call.sendMessage(withLineage(sign.toBuilder()));
     }
   }
 

@@ -1,11 +1,13 @@
 package io.kvorum.node.server.cluster.peer;
 
 import io.grpc.Metadata;
+import io.kvorum.node.config.ExitCode;
 import io.kvorum.node.core.disk.DiskBudget;
 import io.kvorum.node.core.health.Report;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Message;
 import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.core.replica.Lineage;
 import io.kvorum.node.core.replica.MemberRecord;
 import io.kvorum.node.core.replica.PeerMessage;
 import io.kvorum.node.core.replica.PeerSender;
@@ -14,6 +16,7 @@ import io.kvorum.node.server.api.PeerUrls;
 import io.kvorum.node.server.cluster.peer.PeerHeaders.Sender;
 import io.kvorum.node.server.pipeline.RaftStage;
 import io.kvorum.node.server.status.MemberCounters;
+import io.kvorum.node.transport.logging.RateLimitedLog;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
@@ -21,10 +24,15 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// The links to all other members, on the Raft loop. Messages from the replica are queued on their
 /// link and flushed at the end of its run.
 public final class PeerTransport implements PeerSender {
+  private static final Logger LOG = LoggerFactory.getLogger(PeerTransport.class);
+
   /// The limit of unknown peers: a whole cluster may have joined while this member was down.
   private static final int MAX_UNKNOWN_PEERS = 7;
 
@@ -36,6 +44,7 @@ public final class PeerTransport implements PeerSender {
   private final Runnable onRemoved;
   private final Predicate<MemberId> snapshotReaders;
   private final TreeMap<MemberId, PeerLink> links = new TreeMap<>();
+  private final RateLimitedLog conflicts = new RateLimitedLog(LOG);
 
   /// The members according to the local state.
   private Set<MemberId> members = Set.of();
@@ -47,7 +56,7 @@ public final class PeerTransport implements PeerSender {
   private boolean closed;
 
   /// This member's identity, as sent to peers.
-  public record Self(long clusterId, MemberId id, List<String> urls) {
+  public record Self(long clusterId, MemberId id, List<String> urls, Supplier<Lineage> lineage) {
     public Self {
       urls = List.copyOf(urls);
     }
@@ -137,7 +146,34 @@ public final class PeerTransport implements PeerSender {
 
   private Metadata headersFor(MemberId peer) {
     return PeerHeaders.write(
-        new Sender(PeerHeaders.PROTOCOL, self.clusterId(), self.id(), peer, self.urls()));
+        new Sender(
+            PeerHeaders.PROTOCOL,
+            self.clusterId(),
+            self.id(),
+            peer,
+            self.urls(),
+            self.lineage().get()));
+  }
+
+  /// Says why a caller is of another history than this member, if it is.
+  Optional<String> conflictWith(Sender sender) {
+    Optional<String> conflict =
+        self.lineage().get().conflict(self.id(), sender.from(), sender.lineage());
+    conflict.ifPresent(found -> conflictsWith(sender.from(), found));
+    return conflict;
+  }
+
+  /// Handles a conflict of lineages, whichever side has found it.
+  void conflictsWith(MemberId peer, String conflict) {
+    if (conflicts.admit()) {
+      LOG.atError()
+          .addKeyValue("remote-peer-id", peer)
+          .addKeyValue("what-to-do", ExitCode.OTHER_HISTORY.remedy())
+          .log(
+              "{}; they do not replicate, because a data directory was restored, emptied or copied by hand",
+              conflict);
+    }
+    raftStage.postLocally(replica -> replica.conflictsWith(peer, conflict));
   }
 
   /// Handles a stream opened by an admitted peer. If the link to it is down, it reconnects now.
@@ -206,8 +242,9 @@ public final class PeerTransport implements PeerSender {
 
   /// Sends what is queued.
   void flush() {
+    Lineage lineage = self.lineage().get();
     for (PeerLink link : links.values()) {
-      link.flush();
+      link.flush(lineage);
     }
   }
 
@@ -244,6 +281,11 @@ public final class PeerTransport implements PeerSender {
     public void removalReportedBy(MemberId peer) {
       raftStage.postLocally(Replica::removalReported);
       onRemoved.run();
+    }
+
+    @Override
+    public void conflictReportedBy(MemberId peer, String conflict) {
+      conflictsWith(peer, conflict);
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.kvorum.node.core.disk.DiskBudget.Disk;
 import io.kvorum.node.core.kv.apply.FeatureLevelException;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.Snapshot;
+import io.kvorum.node.core.replica.Lineage;
 import io.kvorum.node.core.replica.SnapshotOffer;
 import io.kvorum.node.datadir.StateDirectory;
 import io.kvorum.node.datadir.StateHolder;
@@ -151,10 +152,12 @@ public final class SnapshotFetch {
 
   private void fetchAll(SnapshotOffer offer, ManagedChannel channel) {
     try {
-      Snapshot content = fetch(offer, channel);
+      Fetched content = fetch(offer, channel);
       counters.peer(offer.from().value()).snapshotsReceived.increment();
-      LOG.info("fetched a snapshot at {} from member {}", content.position(), offer.from());
-      raftStage.post(replica -> replica.snapshotFetched(offer, content));
+      LOG.info(
+          "fetched a snapshot at {} from member {}", content.snapshot().position(), offer.from());
+      raftStage.post(
+          replica -> replica.snapshotFetched(offer, content.snapshot(), content.lineage()));
     } catch (IOException | RuntimeException failure) {
       counters.peer(offer.from().value()).snapshotsLost.increment();
       if (isOfNewerProgram(failure)) {
@@ -178,7 +181,7 @@ public final class SnapshotFetch {
             && store.kind() == StoreFailure.Kind.NEWER_FORMAT);
   }
 
-  private Snapshot fetch(SnapshotOffer offer, ManagedChannel channel)
+  private Fetched fetch(SnapshotOffer offer, ManagedChannel channel)
       throws IOException, InterruptedException {
     PeerGrpc.PeerBlockingStub leader = PeerGrpc.newBlockingStub(channel);
     LOG.info(
@@ -247,7 +250,9 @@ public final class SnapshotFetch {
     }
   }
 
-  private Snapshot checked(SnapshotOffer offer, Path target) throws IOException {
+  private record Fetched(Snapshot snapshot, Lineage lineage) {}
+
+  private Fetched checked(SnapshotOffer offer, Path target) throws IOException {
     StateHolder.Content content = holder.inspect(target);
     long wanted = offer.snapshot().position().index();
     if (content.appliedIndex() < wanted) {
@@ -260,7 +265,7 @@ public final class SnapshotFetch {
             new LogPosition(content.appliedTerm(), content.appliedIndex()),
             content.cluster().membership());
     fetched.put(snapshot, target);
-    return snapshot;
+    return new Fetched(snapshot, content.lineage());
   }
 
   /// The directory of a fetched snapshot, for its installation.

@@ -7,6 +7,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.core.replica.Lineage;
 import io.kvorum.node.core.replica.PeerMessage;
 import io.kvorum.node.proto.peer.Handshake;
 import io.kvorum.node.proto.peer.MessageBatch;
@@ -34,7 +35,8 @@ public final class Forger {
                   LocalCluster.CLUSTER_ID,
                   new MemberId(as),
                   new MemberId(to.id),
-                  List.of()));
+                  List.of(),
+                  Lineage.NONE));
       var end = new End();
       StreamObserver<MessageBatch> stream =
           PeerGrpc.newStub(channel)

@@ -30,6 +30,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -110,7 +111,9 @@ final class PeerCertificatesIT {
         .addTransportFilter(new PeerCertificates(tls, true))
         .addService(
             ServerInterceptors.intercept(
-                service, new PeerInterceptor(1, new MemberId(1), _ -> false, _ -> true)))
+                service,
+                new PeerInterceptor(
+                    1, new MemberId(1), _ -> false, _ -> true, _ -> Optional.empty())))
         .build()
         .start();
   }

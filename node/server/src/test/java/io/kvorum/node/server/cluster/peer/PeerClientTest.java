@@ -8,6 +8,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.disk.DiskBudget;
 import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.core.replica.Lineage;
 import io.kvorum.node.proto.peer.ClockReading;
 import io.kvorum.node.proto.peer.ClusterDescription;
 import io.kvorum.node.proto.peer.Handshake;
@@ -49,7 +50,7 @@ final class PeerClientTest {
   private final RaftStage stage = new RaftStage(loop, 100, _ -> {});
   private final PeerTransport transport =
       new PeerTransport(
-          new PeerTransport.Self(1, FOLLOWER, List.of()),
+          new PeerTransport.Self(1, FOLLOWER, List.of(), () -> Lineage.NONE),
           stage,
           new PeerChannels(loops.group(), loop, Optional.empty()),
           new MemberCounters(),
@@ -103,7 +104,8 @@ final class PeerClientTest {
   void leaderWhoseUpdateWasMissed_isFoundAtTheUrlThatItAdvertises() throws IOException {
     listen(second, 2);
     link(first);
-    var leader = new Sender(PeerHeaders.PROTOCOL, 1, LEADER, FOLLOWER, List.of(url(second)));
+    var leader =
+        new Sender(PeerHeaders.PROTOCOL, 1, LEADER, FOLLOWER, List.of(url(second)), Lineage.NONE);
     loop.execute(() -> transport.onStreamOpened(leader));
 
     awaitAnswerFrom(2);

@@ -73,6 +73,11 @@ final class PeerLinkTest {
 
   private final class Told implements PeerLink.Owner {
     @Override
+    public void conflictReportedBy(MemberId peer, String conflict) {
+      told.add(conflict);
+    }
+
+    @Override
     public void connected(MemberId peer) {
       told.add("connected");
     }

@@ -9,6 +9,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.core.replica.Lineage;
 import io.kvorum.node.proto.peer.MessageBatch;
 import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.server.LocalCluster;
@@ -73,7 +74,8 @@ final class UnknownPeersTest {
             LocalCluster.CLUSTER_ID,
             new MemberId(from),
             new MemberId(1),
-            List.of(answerAt));
+            List.of(answerAt),
+            Lineage.NONE);
     var named =
         io.grpc.ClientInterceptors.intercept(
             channel, MetadataUtils.newAttachHeadersInterceptor(PeerHeaders.write(sender)));

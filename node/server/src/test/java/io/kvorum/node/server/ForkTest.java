@@ -1,0 +1,82 @@
+package io.kvorum.node.server;
+
+import static io.kvorum.node.server.Calls.get;
+import static io.kvorum.node.server.Calls.putUntilDone;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.node.datadir.StateDirectory;
+import io.kvorum.node.datadir.StopReason;
+import io.kvorum.node.server.config.MemberConfig.BootstrapMode;
+import io.kvorum.testkit.Await;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Members that began with the same state, and have gone on separately.
+final class ForkTest {
+
+  @TempDir Path directory;
+
+  /// It was killed, so its entries are in its log and not in its state.
+  @Test
+  void memberOfAnEarlierCluster_stops_andKeepsItsData() throws Exception {
+    try (var cluster = LocalCluster.started(directory, 3)) {
+      LocalCluster.Node old = cluster.node(3);
+      putUntilDone(old, "key", "old");
+      cluster.nodes().forEach(LocalCluster.Node::kill);
+      List<LocalCluster.Node> others = cluster.nodes().subList(0, 2);
+      others.forEach(other -> StateDirectory.delete(directory.resolve("m" + other.id)));
+      others.forEach(LocalCluster.Node::bootstrap);
+      others.forEach(LocalCluster.Node::awaitOpen);
+      for (int i = 0; i < 10; i++) {
+        putUntilDone(cluster.leader(), "other", "new");
+      }
+
+      old.resume();
+      Await.until(
+          "it stops or serves",
+          LocalCluster.BOUND,
+          () -> old.stopped().isDone() || !old.services().isEmpty());
+      assertThat(old.stopped().getNow(null)).isInstanceOf(StopReason.OtherHistory.class);
+      old.kill();
+      others.forEach(other -> putUntilDone(other, "key", "new"));
+
+      cluster.nodes().forEach(LocalCluster.Node::kill);
+      old.start(new BootstrapMode.Resume(true));
+      old.awaitOpen();
+      assertThat(get(old, "key")).isEqualTo("old");
+    }
+  }
+
+  /// The forced member has removed the others, but only in its own history.
+  @Test
+  void forcedMember_doesNotStopAMajorityThatHasGoneOn() throws Exception {
+    try (var cluster = LocalCluster.started(directory, 3)) {
+      LocalCluster.Node forced = cluster.node(3);
+      List<LocalCluster.Node> others = cluster.nodes().subList(0, 2);
+      forced.stop();
+      // A member records a commit with its next entry.
+      putUntilDone(others.getFirst(), "key", "first");
+      putUntilDone(others.getFirst(), "key", "majority");
+      others.forEach(other -> assertThat(get(other, "key")).isEqualTo("majority"));
+      others.forEach(LocalCluster.Node::kill);
+      forced.start(new BootstrapMode.Resume(true));
+      forced.awaitOpen();
+      putUntilDone(forced, "key", "forced");
+
+      for (LocalCluster.Node other : others) {
+        other.resume();
+      }
+      for (LocalCluster.Node other : others) {
+        Await.until(
+            "it stops or serves",
+            LocalCluster.BOUND,
+            () -> other.stopped().isDone() || !other.services().isEmpty());
+        assertThat(other.stopped()).isNotDone();
+        putUntilDone(other, "more", "majority");
+      }
+      assertThat(get(forced, "key")).isEqualTo("forced");
+    }
+  }
+}
