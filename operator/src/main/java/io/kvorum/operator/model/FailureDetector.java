@@ -305,6 +305,12 @@ public final class FailureDetector {
                   Reason.INVALID_SPEC,
                   "it does not know one of its flags",
                   "fix spec.config or spec.version");
+          case 65 ->
+              needsOwner(
+                  Reason.AMBIGUOUS_CLUSTER,
+                  "its volume holds other data than a majority of the members",
+                  "it may have the only copy of some writes, so it is not replaced; if its data is right, restore in place from its claim; otherwise run "
+                      + kubectl("kvorum replace"));
           case 66, 67 -> ofDamage();
           case 68 ->
               needsOwner(

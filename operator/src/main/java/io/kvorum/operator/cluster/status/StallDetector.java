@@ -156,7 +156,7 @@ final class StallDetector {
     return CorruptionRules.obstacle(cluster.situation())
         .or(() ->
             Optional.of(
-                    "the operator cannot compare the voters; run etcdctl endpoint hashkv --cluster, replace those that differ, then run etcdctl alarm disarm")
+                    "the operator cannot compare the voters; run etcdctl endpoint hashkv --cluster, replace those that differ from a majority, then run etcdctl alarm disarm")
                 .filter(_ -> overdue))
         .map(StallDetector::corrupt);
   }
