@@ -12,6 +12,7 @@ import io.javaoperatorsdk.operator.api.config.ControllerConfigurationOverrider;
 import io.javaoperatorsdk.operator.processing.event.rate.LinearRateLimiter;
 import io.javaoperatorsdk.operator.processing.retry.GenericRetry;
 import io.kvorum.node.net.background.BackgroundFailures;
+import io.kvorum.node.net.dns.NameCache;
 import io.kvorum.operator.backup.BackupClusters;
 import io.kvorum.operator.backup.BackupMetrics;
 import io.kvorum.operator.backup.BackupReconciler;
@@ -30,7 +31,6 @@ import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.store.SeenRevisions;
 import io.kvorum.operator.workarounds.Watches;
 import java.io.IOException;
-import java.security.Security;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -62,14 +62,11 @@ public final class Main {
   /// Client retries delay the reconciliation, which is retried anyway.
   private static final int CLIENT_RETRIES = 2;
 
-  /// How long DNS results are cached. A recreated Pod gets a new address.
-  private static final String NAME_SECONDS = "1";
-
   private Main() {}
 
   public static void main(String[] arguments) {
     BackgroundFailures.exitAfter(failure -> LOG.error("unexpected error", failure));
-    disableNegativeDnsCache();
+    NameCache.disable();
     try {
       OperatorOptions options = OperatorOptions.parse(List.of(arguments), System.getenv());
       if (!options.printHelpIfAsked()) {
@@ -88,14 +85,6 @@ public final class Main {
   private static void fail(int exitCode, String message) {
     System.err.println("kvorum operator: " + message.replaceAll("\\s+", " "));
     System.exit(exitCode);
-  }
-
-  /// Turns off negative DNS caching: a Pod's name may appear just after a failed lookup.
-  private static void disableNegativeDnsCache() {
-    Security.setProperty("networkaddress.cache.negative.ttl", "0");
-    Security.setProperty("networkaddress.cache.ttl", NAME_SECONDS);
-    // gRPC has its own DNS cache, and reads its TTL from this system property.
-    System.setProperty("networkaddress.cache.ttl", NAME_SECONDS);
   }
 
   private static void run(OperatorOptions options) throws IOException, StartupChecks.Missing {

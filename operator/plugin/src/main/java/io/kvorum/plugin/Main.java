@@ -1,6 +1,7 @@
 package io.kvorum.plugin;
 
 import io.kvorum.node.net.background.BackgroundFailures;
+import io.kvorum.node.net.dns.NameCache;
 import io.kvorum.operator.kubernetes.OperatorVersion;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -42,6 +43,7 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] arguments) {
+    NameCache.disable();
     BackgroundFailures.exitAfter(failure -> failure.printStackTrace(System.err));
     // Turn off library logging: the libraries log the same errors that they throw.
     System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");

@@ -4,6 +4,7 @@ import io.kvorum.node.cli.terminal.Console;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.cli.terminal.ShutdownSignals;
 import io.kvorum.node.net.background.BackgroundFailures;
+import io.kvorum.node.net.dns.NameCache;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
@@ -29,6 +30,7 @@ public final class Main {
 
   public static void main(String[] args) {
     BackgroundFailures.exitAfter(failure -> failure.printStackTrace(System.err));
+    NameCache.disable();
     var console =
         new Console(
             new FileInputStream(FileDescriptor.in),

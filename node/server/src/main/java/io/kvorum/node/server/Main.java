@@ -3,13 +3,13 @@ package io.kvorum.node.server;
 import io.kvorum.node.config.ExitCode;
 import io.kvorum.node.config.ProxyConfigReader;
 import io.kvorum.node.datadir.StopReasons;
+import io.kvorum.node.net.dns.NameCache;
 import io.kvorum.node.net.process.Signals;
 import io.kvorum.node.proxy.ProxyLauncher;
 import io.kvorum.node.server.cluster.peer.GrpcClusterProbe;
 import io.kvorum.node.server.member.RunningMember;
 import io.kvorum.node.transport.logging.Logs;
 import io.kvorum.node.transport.process.ProcessExit;
-import java.security.Security;
 import java.util.List;
 
 /// The entry point of `kvorum node`, `kvorum grpc-proxy` and `kvorum gateway`.
@@ -21,7 +21,7 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] args) {
-    rememberNoNames();
+    NameCache.disable();
     maybePoolNoBuffers();
     Signals.listen(ProcessExit::bySignal);
     ProcessExit.onUncaught(Main::stop);
@@ -38,13 +38,6 @@ public final class Main {
   private static void stop(Throwable defect) {
     Logs.openIfClosed();
     ProcessExit.now(ProcessExit.logReason(StopReasons.ofDefect(defect)).code());
-  }
-
-  /// Disables the DNS cache. A Pod's name may appear just after a failed lookup, and its address
-  /// changes with the Pod.
-  private static void rememberNoNames() {
-    Security.setProperty("networkaddress.cache.negative.ttl", "0");
-    Security.setProperty("networkaddress.cache.ttl", "0");
   }
 
   /// After a peak, the pools of Netty and gRPC hold tens of megabytes that a small process lacks.
