@@ -216,6 +216,7 @@ final class Node {
         && !known.view().clientUrls().isEmpty()) {
       return Optional.of(
           new V2MemberLookup.Urls(
+              Long.toHexString(known.view().clusterId()),
               known.view().members().stream()
                   .flatMap(member -> member.peerUrls().stream())
                   .map(URI::create)

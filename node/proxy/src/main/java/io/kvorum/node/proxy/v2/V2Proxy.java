@@ -37,6 +37,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -84,6 +86,12 @@ public final class V2Proxy implements HttpHandler, AutoCloseable {
   private final Thread refreshing;
   private volatile List<URI> peerUrls;
 
+  /// The ID of the cluster that `peerUrls` belong to; empty while it is unknown.
+  private volatile String clusterId = "";
+
+  /// Set when another cluster has answered. It may be the successor of this one.
+  private final BlockingQueue<Boolean> refreshIsDue = new ArrayBlockingQueue<>(1);
+
   private V2Proxy(
       NodeConfig config, List<URI> peerUrls, @Nullable ServerTls tls, V2MemberLookup.Probe probe) {
     this.ports =
@@ -127,12 +135,14 @@ public final class V2Proxy implements HttpHandler, AutoCloseable {
   private void refresh() {
     try {
       while (true) {
-        Optional<V2MemberLookup.Urls> found = members.ask(peerUrls);
+        Optional<V2MemberLookup.Urls> found = members.ask(clusterId, peerUrls);
         found.ifPresent(this::follow);
-        TimeUnit.NANOSECONDS.sleep(
-            found.isPresent()
-                ? settings.refreshInterval().toNanos()
-                : Math.min(settings.refreshInterval().toNanos(), TimeUnit.SECONDS.toNanos(1)));
+        var _ =
+            refreshIsDue.poll(
+                found.isPresent()
+                    ? settings.refreshInterval().toNanos()
+                    : Math.min(settings.refreshInterval().toNanos(), TimeUnit.SECONDS.toNanos(1)),
+                TimeUnit.NANOSECONDS);
       }
     } catch (InterruptedException closed) {
       Thread.currentThread().interrupt();
@@ -140,6 +150,7 @@ public final class V2Proxy implements HttpHandler, AutoCloseable {
   }
 
   private void follow(V2MemberLookup.Urls found) {
+    clusterId = found.clusterId();
     endpoints.replace(found.clients());
     if (!found.peers().equals(peerUrls)) {
       peerUrls = found.peers();
@@ -236,9 +247,11 @@ public final class V2Proxy implements HttpHandler, AutoCloseable {
         return;
       }
       for (URI url : usable) {
+        String meant = clusterId;
         HttpResponse<InputStream> response;
         try {
-          response = http.send(request(call, url, body), HttpResponse.BodyHandlers.ofInputStream());
+          response =
+              http.send(request(call, url, body, meant), HttpResponse.BodyHandlers.ofInputStream());
         } catch (IOException e) {
           endpoints.failed(url, System.nanoTime());
           LOG.warn("proxy: {} does not answer: {}", url, e.toString());
@@ -252,8 +265,17 @@ public final class V2Proxy implements HttpHandler, AutoCloseable {
           response.body().close();
           continue;
         }
-        copy(response, body.length);
-        return;
+        String found = response.headers().firstValue(V2MemberLookup.CLUSTER_ID).orElse(meant);
+        if (meant.isEmpty() || meant.equals(found)) {
+          copy(response, body.length);
+          return;
+        }
+        // This cluster has not seen the request, so even a write may go to the next member.
+        response.body().close();
+        endpoints.failed(url, System.nanoTime());
+        var _ = refreshIsDue.offer(true);
+        LOG.warn(
+            "proxy: {} leads to cluster {}, not to {}; check its DNS record", url, found, meant);
       }
       reject(502, "httpproxy: unable to get response from any endpoint");
     }
@@ -292,7 +314,8 @@ public final class V2Proxy implements HttpHandler, AutoCloseable {
         || failure instanceof HttpConnectTimeoutException;
   }
 
-  private HttpRequest request(HttpCall call, URI member, byte[] body) throws IOException {
+  private HttpRequest request(HttpCall call, URI member, byte[] body, String meant)
+      throws IOException {
     String query = call.rawQuery().isEmpty() ? "" : "?" + call.rawQuery();
     // Resolving a path that starts with two slashes would let the client choose the host.
     URI target = URI.create(member.resolve("/") + call.rawPath().substring(1) + query);
@@ -314,6 +337,9 @@ public final class V2Proxy implements HttpHandler, AutoCloseable {
         });
     if (call.client().address() instanceof InetSocketAddress client) {
       request.header("X-Forwarded-For", client.getAddress().getHostAddress());
+    }
+    if (!meant.isEmpty()) {
+      request.setHeader(V2MemberLookup.CLUSTER_ID, meant);
     }
     return request.build();
   }

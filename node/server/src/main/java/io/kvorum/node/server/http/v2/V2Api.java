@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// users.
 public final class V2Api implements HttpHandler {
 
+  private static final String CLUSTER_ID = "x-etcd-cluster-id";
   private static final String KEYS = "/v2/keys";
   private static final String MEMBERS = "/v2/members";
   private static final String MACHINES = "/v2/machines";
@@ -105,6 +106,9 @@ public final class V2Api implements HttpHandler {
 
   @Override
   public @Nullable HandlerFactory handlerFactory(HttpCall call) {
+    if (isMisdirected(call)) {
+      return null;
+    }
     String path = call.path();
     boolean changes =
         switch (call.method()) {
@@ -148,7 +152,17 @@ public final class V2Api implements HttpHandler {
     return CompletableFuture.completedFuture(page(call));
   }
 
+  /// The v2 proxy names its cluster, because a member's name may still lead to another one.
+  private boolean isMisdirected(HttpCall call) {
+    String meant = call.header(CLUSTER_ID);
+    return !meant.isEmpty() && !meant.equals(V2Stats.id(raft.clusterId()));
+  }
+
   private HttpAnswer page(HttpCall call) {
+    if (isMisdirected(call)) {
+      return V2MembersHandler.message(421, "this member belongs to another cluster")
+          .with(List.of(clusterId(raft)));
+    }
     String path = call.path();
     if (isAt(path, KEYS)) {
       return HttpAnswer.methodNotAllowed(KEY_METHODS);
@@ -226,6 +240,6 @@ public final class V2Api implements HttpHandler {
   }
 
   static Map.Entry<String, String> clusterId(RaftStatus raft) {
-    return Map.entry("x-etcd-cluster-id", V2Stats.id(raft.clusterId()));
+    return Map.entry(CLUSTER_ID, V2Stats.id(raft.clusterId()));
   }
 }
