@@ -26,6 +26,7 @@ template:
       - "--s3-endpoint=https://s3"
       - "--s3-path-style=true"
       - "--s3-cacert=/etc/kvorum/tls/s3/ca.crt"
+      - "--expect-cluster-id=c1"
       - "--endpoints=https://demo-1.demo-peer.test.svc:2382,https://demo-2.demo-peer.test.svc:2382"
       - "--cacert=/etc/kvorum/tls/client/ca.crt"
       - "--user=kvorum-backup"

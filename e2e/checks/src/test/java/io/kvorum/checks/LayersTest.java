@@ -47,7 +47,7 @@ final class LayersTest {
           // gRPC annotates these as internal. Its jars are not on this test's class path.
           "io\\.grpc\\.netty\\.(GrpcHttp2ConnectionHandler|ProtocolNegotiationEvent|.*Provider)",
           "io\\.grpc\\.((Server|ManagedChannel)(Provider|Registry)|.*Metric.*|Uri|QueryParams)",
-          "io\\.grpc\\.(util\\..*(LoadBalancer|HealthProducer).*|.*BinaryLogProvider)",
+          "io\\.grpc\\.(util\\.(?!Forwarding).*(LoadBalancer|HealthProducer).*|.*BinaryLogProvider)",
           "io\\.netty\\.handler\\.codec\\.http2\\.Http2Frame(Listener.*|Adapter|Types)");
 
   /// Before you add one, add what it deletes or overwrites to `docs/run/deletions.md`.

@@ -3,6 +3,7 @@ package io.kvorum.console;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.node.client.cluster.Client;
 import io.kvorum.node.client.compat.ClientFailure;
+import io.kvorum.node.client.identity.FollowedCluster;
 import io.kvorum.node.net.limits.CpuLimit;
 import java.io.IOException;
 import java.time.Duration;
@@ -129,7 +130,11 @@ final class ConsoleApi {
       fresh = new Connected(address, old.client(), old.survey(), Instant.now());
     } else {
       Client client =
-          Client.open(address.client(), address.client().credentials().login(), _ -> {});
+          Client.open(
+              address.client(),
+              address.client().credentials().login(),
+              FollowedCluster.inTurn(address.client().endpoints()),
+              _ -> {});
       fresh =
           new Connected(
               address, client, new MemberSurvey(address, !fleet.isOperated()), Instant.now());

@@ -5,11 +5,13 @@ import io.kvorum.node.client.cluster.Client;
 import io.kvorum.node.client.cluster.ClientChannels;
 import io.kvorum.node.client.cluster.ClientConfig;
 import io.kvorum.node.client.compat.ClientFailure;
+import io.kvorum.node.client.identity.Addressee;
 import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.Member;
 import io.kvorum.node.proto.etcd.MemberListRequest;
+import io.kvorum.node.proto.etcd.MemberListResponse;
 import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
 import java.io.IOException;
@@ -72,10 +74,9 @@ final class MemberSurvey {
   }
 
   Survey of(Client client) throws ClientFailure, IOException {
-    List<Member> members =
-        client
-            .read(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance())
-            .getMembersList();
+    MemberListResponse list =
+        client.read(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance());
+    List<Member> members = list.getMembersList();
     var statuses = new ConcurrentHashMap<Long, StatusResponse>();
     var counters = new ConcurrentHashMap<String, Map<String, Double>>();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -90,7 +91,9 @@ final class MemberSurvey {
             && !statuses.containsKey(member.getID())
             && member.getClientURLsCount() > 0) {
           List<ClientEndpoint> urls = ClientConfig.endpoints(member.getClientURLsList());
-          Client one = advertised.computeIfAbsent(urls.toString(), _ -> client.of(urls)).as(client);
+          Addressee meant = Addressee.advertising(list, member.getClientURLs(0));
+          String key = list.getHeader().getClusterId() + " " + member.getID() + " " + urls;
+          Client one = advertised.computeIfAbsent(key, _ -> client.of(urls, meant)).as(client);
           threads.execute(() -> ask(one, statuses));
         }
       }

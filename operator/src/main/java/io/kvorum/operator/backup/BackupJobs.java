@@ -30,7 +30,7 @@ final class BackupJobs {
     BackupType type = spec.type();
     CtlJob job =
         job(spec, type == BackupType.VERIFIED ? List.of("backup", "verify") : List.of("backup"));
-    job.connect(source.members());
+    job.connect(source.members(), source.clusterId());
     job.flag("id", backup.getMetadata().getUid());
     job.flag("work-dir", CtlJob.WORK_DIR);
     job.flag("writer", settings.uid());
@@ -79,7 +79,7 @@ final class BackupJobs {
 
   CtlJob release(ScheduleSettings schedule) {
     CtlJob job = job(schedule.run(BackupType.FULL), List.of("backup", "release"));
-    job.connect(source.members());
+    job.connect(source.members(), source.clusterId());
     return job;
   }
 

@@ -242,7 +242,10 @@ public final class CtlJob {
   }
 
   /// Adds the endpoints of these members, and the credentials for backups.
-  public void connect(List<String> members) {
+  ///
+  /// @param clusterId empty if it is unknown. A member's name may still lead to another cluster.
+  public void connect(List<String> members, String clusterId) {
+    flag("expect-cluster-id", clusterId.isEmpty() ? null : clusterId);
     if (settings.hasAdminPort()) {
       connectToAdminPorts(members, BuiltInUser.BACKUP.username(), PodTemplate.BACKUP_PASSWORD);
       return;

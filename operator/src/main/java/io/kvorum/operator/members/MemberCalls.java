@@ -82,6 +82,11 @@ public final class MemberCalls implements MemberStatusSource {
 
     var statuses = new TreeMap<String, StatusOutcome>();
     Map<String, MemberEndpoint> endpoints = endpoints(settings, pods, statuses);
+    var memberIds = new HashMap<String, @Nullable String>();
+    records.forEach(
+        each -> memberIds.put(each.getMetadata().getName(), MemberMapper.record(each).memberId()));
+    endpoints.replaceAll(
+        (name, each) -> each.expecting(clusterRecord.clusterId(), memberIds.get(name)));
     statuses.putAll(stores.statuses(endpoints));
     var replies = new TreeMap<String, StatusReply>();
     statuses.forEach((name, outcome) -> {
@@ -358,13 +363,15 @@ public final class MemberCalls implements MemberStatusSource {
       return new MemberHealth.Silent("it advertises no client URL");
     }
     try {
-      return healthAt(settings, clusterRecord, URI.create(entry.clientUrls().getFirst()));
+      return healthAt(
+          settings, clusterRecord, entry.id(), URI.create(entry.clientUrls().getFirst()));
     } catch (IllegalArgumentException e) {
       return new MemberHealth.Silent("its client URL is invalid: " + e.getMessage());
     }
   }
 
-  private MemberHealth healthAt(ClusterSettings settings, ClusterRecord clusterRecord, URI url) {
+  private MemberHealth healthAt(
+      ClusterSettings settings, ClusterRecord clusterRecord, String id, URI url) {
     boolean https = "https".equals(url.getScheme());
     InetSocketAddress place = Hosts.place(url);
     var endpoint =
@@ -374,7 +381,9 @@ public final class MemberCalls implements MemberStatusSource {
             place.getHostString(),
             https
                 ? certificates.secrets(settings).read(Plane.CLIENT.bundle(settings.naming()))
-                : null);
+                : null,
+            clusterRecord.clusterId(),
+            id);
     return health(
         clusterRecord, stores.statuses(Map.of(endpoint.host(), endpoint)).get(endpoint.host()));
   }

@@ -283,7 +283,7 @@ public final class VolumeJobs {
         && schedule.isPresent()
         && asked.at() != null
         && !step.survivor().isEmpty()) {
-      job.connect(List.of(step.survivor()));
+      job.connect(List.of(step.survivor()), asked.confirmClusterID());
 
       job.flag("save-first", settings.runsEtcd() ? "full" : "delta");
       job.flag("owner", CtlJob.owner(schedule.get().getMetadata()));

@@ -73,7 +73,8 @@ import org.jspecify.annotations.Nullable;
 /// Calls the etcd API of one cluster's members, each unary call with a deadline.
 ///
 /// It keeps one connection per member. A connection that fails is closed, so that the next call
-/// reconnects without inheriting a backoff.
+/// reconnects without inheriting a backoff. No call reaches a server that is not the endpoint's
+/// member, so a stranger on its address counts as silence.
 public final class AdminClient implements AutoCloseable {
 
   /// Long enough for a busy member, and short enough not to hold up a reconciliation.
@@ -608,7 +609,7 @@ public final class AdminClient implements AutoCloseable {
     var address = new ClientEndpoint(endpoint.address(), endpoint.port());
     MemberEndpoint.Certificates tls = endpoint.tls();
     if (tls == null) {
-      return FACTORY.connect(address, null, "");
+      return FACTORY.connect(address, null, "", endpoint);
     }
     if (!tls.missing().isEmpty()) {
       throw unusable(endpoint, tls, "it has no " + String.join(", ", tls.missing()));
@@ -618,7 +619,7 @@ public final class AdminClient implements AutoCloseable {
       PrivateKey key = tls.privateKey();
       var client =
           new ClientTls(ClientTls.Verification.AS_JDK, authorities, tls.chain("tls.crt"), key);
-      return FACTORY.connect(address, client.context(SslProvider.JDK), endpoint.host());
+      return FACTORY.connect(address, client.context(SslProvider.JDK), endpoint.host(), endpoint);
     } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
       throw unusable(endpoint, tls, String.valueOf(e.getMessage()));
     }

@@ -1,6 +1,9 @@
 package io.kvorum.operator.store;
 
+import io.kvorum.node.client.identity.Addressee;
+import io.kvorum.node.client.identity.Identity;
 import io.kvorum.node.net.tls.Pem;
+import java.net.InetSocketAddress;
 import java.security.InvalidKeyException;
 import java.security.PrivateKey;
 import java.security.cert.CertificateException;
@@ -12,7 +15,39 @@ import org.jspecify.annotations.Nullable;
 
 /// How to connect to one member. `host` is the name in its certificate. The operator connects to
 /// the IP address, so that a slow DNS update does not make a member look dead.
-public record MemberEndpoint(String address, int port, String host, @Nullable Certificates tls) {
+///
+/// A Pod's status keeps its IP address for a while after another Pod has got it. So the endpoint is
+/// also the [Addressee] of its calls.
+///
+/// @param clusterId the recorded ID, in hexadecimal; null if there is none, as for `memberId`
+public record MemberEndpoint(
+    String address,
+    int port,
+    String host,
+    @Nullable Certificates tls,
+    @Nullable String clusterId,
+    @Nullable String memberId)
+    implements Addressee {
+
+  /// The endpoint of a member whose IDs are not recorded.
+  public MemberEndpoint(String address, int port, String host, @Nullable Certificates tls) {
+    this(address, port, host, tls, null, null);
+  }
+
+  /// A server that advertises the host is the Pod's own, whatever its volume holds. Upstream etcd
+  /// tells its URLs only to users, and is then known by its IDs alone.
+  @Override
+  public Verdict judge(InetSocketAddress endpoint, Identity found) {
+    boolean isOther =
+        (clusterId != null && !clusterId.equals(Long.toHexString(found.clusterId())))
+            || (memberId != null && !memberId.equals(Long.toHexString(found.memberId())));
+    return Verdict.of(
+        found.advertises(host) || (!isOther && (memberId != null || found.hosts().isEmpty())));
+  }
+
+  public MemberEndpoint expecting(@Nullable String cluster, @Nullable String member) {
+    return new MemberEndpoint(address, port, host, tls, cluster, member);
+  }
 
   /// The PEM contents of a TLS Secret, by key.
   public record Certificates(String secret, Map<String, String> pems) {

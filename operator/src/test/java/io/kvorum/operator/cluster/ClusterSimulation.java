@@ -6,6 +6,8 @@ import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.OperationType;
 import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StorageSpec;
+import io.kvorum.node.client.identity.Addressee;
+import io.kvorum.node.client.identity.Identity;
 import io.kvorum.operator.cluster.FakeKubernetes.Pod;
 import io.kvorum.operator.cluster.FakeKubernetes.Recorded;
 import io.kvorum.operator.cluster.FakeKubernetes.Volume;
@@ -33,6 +35,8 @@ import io.kvorum.operator.model.StoreAlarm;
 import io.kvorum.operator.model.StoreMemberRecord;
 import io.kvorum.operator.model.VolumeState;
 import io.kvorum.operator.recovery.RecoveryRules;
+import io.kvorum.operator.store.MemberEndpoint;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -972,7 +976,36 @@ public final class ClusterSimulation {
             kubernetes.cordonsMetBy(pod)));
   }
 
+  /// Who answers at a Pod's address in place of its member, by the Pod's name. The Pod's status
+  /// does not show it.
+  final Map<String, Identity> strangers = new HashMap<>();
+
   private MemberHealth health(String name) {
+    Identity stranger = strangers.get(name);
+    return stranger == null || !kubernetes.pods.containsKey(name)
+        ? ownHealth(name)
+        : healthOfStranger(name, stranger);
+  }
+
+  /// The operator's own rule decides whether it takes the answer.
+  private MemberHealth healthOfStranger(String name, Identity stranger) {
+    Recorded recorded = kubernetes.records.get(name);
+    String known = kubernetes.clusterRecord.clusterId();
+    var endpoint =
+        new MemberEndpoint("", 0, desired.naming().host(name), null)
+            .expecting(known, recorded == null ? null : recorded.record().memberId());
+    if (endpoint.judge(InetSocketAddress.createUnresolved("", 0), stranger)
+        != Addressee.Verdict.ACCEPTED) {
+      return new MemberHealth.Silent("a different member answers at this address");
+    }
+    String cluster = Long.toHexString(stranger.clusterId());
+    String id = Long.toHexString(stranger.memberId());
+    return known == null || known.equals(cluster)
+        ? new MemberHealth.Up(id, id, false, SpaceUsage.UNKNOWN, List.of(), "", cluster, "")
+        : new MemberHealth.WrongCluster(cluster);
+  }
+
+  private MemberHealth ownHealth(String name) {
     Volume volume = kubernetes.volumes.get(name);
     if (!runs(name) || volume == null || volume.identity == null || volume.missesCalls) {
       return new MemberHealth.Silent("connection refused");

@@ -10,6 +10,8 @@ import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.node.client.identity.Addressee;
+import io.kvorum.node.client.identity.VerifyingBalancer;
 import io.kvorum.node.net.dns.Hosts;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
@@ -65,6 +67,12 @@ public record ChannelFactory(
   /// @param serverName the name to verify in the server's certificate; empty for the host
   public ManagedChannel connect(
       ClientEndpoint endpoint, @Nullable SslContext tls, String serverName) {
+    return connect(endpoint, tls, serverName, Addressee.ANYONE);
+  }
+
+  /// The same, but its calls go only to an addressee.
+  public ManagedChannel connect(
+      ClientEndpoint endpoint, @Nullable SslContext tls, String serverName, Addressee addressee) {
     NettyChannelBuilder builder =
         endpoint.isUnix()
             ? NettyChannelBuilder.forAddress(UnixDomainSocketAddress.of(endpoint.host()))
@@ -74,6 +82,9 @@ public record ChannelFactory(
                 .channelType(NioSocketChannel.class);
     if (tls != null && !serverName.isEmpty()) {
       builder.overrideAuthority(serverName);
+    }
+    if (!addressee.equals(Addressee.ANYONE)) {
+      VerifyingBalancer.install(builder, "pick_first", addressee);
     }
     return build(builder, tls);
   }

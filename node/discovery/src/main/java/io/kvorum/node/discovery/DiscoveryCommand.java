@@ -97,6 +97,7 @@ public final class DiscoveryCommand {
     var changes = new DiscoveryWaiters();
     boolean secure = !flags.text("cert-file").isEmpty() || !flags.text("key-file").isEmpty();
     String scheme = secure ? "https" : "http";
+    invocation.followOneCluster();
     var command =
         new DiscoveryCommand(
             new DiscoveryService(invocation.client(), changes, limits),

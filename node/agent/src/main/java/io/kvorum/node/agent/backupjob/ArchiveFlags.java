@@ -36,12 +36,16 @@ record ArchiveFlags(FlagValues values) {
   static final FlagSpec CLUSTER_ID =
       FlagSpec.text("cluster-id", "", "the cluster's ID or timeline, if the newest is unclear");
 
+  static final FlagSpec EXPECT_CLUSTER_ID =
+      FlagSpec.text("expect-cluster-id", "", "use only a member of the cluster with this ID");
+
   static final FlagSpec WRITER =
       FlagSpec.text("writer", "", "tells the cluster from its clones; each gets its own timeline");
 
   static final List<FlagSpec> SAVING =
       List.of(
           WORK_DIR,
+          EXPECT_CLUSTER_ID,
           FlagSpec.text("owner", "", "claim the cluster's directory; other owners are rejected"),
           WRITER,
           FlagSpec.text("site", "", "with --writer: a place that has one cluster at a time"),
@@ -99,6 +103,12 @@ record ArchiveFlags(FlagValues values) {
               .formatted(flag, values.text(flag)));
     }
     return text;
+  }
+
+  /// The cluster that `--endpoints` must lead to; 0 for any.
+  long expectedClusterId() {
+    String id = clusterId(EXPECT_CLUSTER_ID.name()).replaceFirst("-.*", "");
+    return id.isEmpty() ? 0 : Long.parseUnsignedLong(id, 16);
   }
 
   /// The name of a backup. It may be given as the path of its manifest or its data.

@@ -30,7 +30,7 @@ final class ArchiveRestore {
                   "backup", "", "restore this backup; with a revision or time, its chain"),
               ArchiveFlags.CLUSTER_ID,
               FlagSpec.toggle("from-data-dir", "SOURCE is the data directory of a stopped member"),
-              FlagSpec.text("expect-cluster-id", "", "with --from-data-dir: reject other clusters"),
+              ArchiveFlags.EXPECT_CLUSTER_ID,
               FlagSpec.text("save-to", "", "with --from-data-dir: first save it in this archive"),
               FlagSpec.toggle(
                   "from-store", "SOURCE is the endpoints of a running store; creates a standby"),

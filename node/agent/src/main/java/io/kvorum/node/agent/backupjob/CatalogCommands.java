@@ -48,7 +48,8 @@ final class CatalogCommands {
       Subcommand.of(
               "backup release URI",
               "let the store stop keeping history for this archive",
-              ArchiveRun.action(CatalogCommands::release))
+              ArchiveRun.action(CatalogCommands::release),
+              ArchiveFlags.EXPECT_CLUSTER_ID)
           .withFlags(ArchiveFlags.COMMON)
           .withDetails("Run it when you stop making deltas. No backup is deleted.");
 

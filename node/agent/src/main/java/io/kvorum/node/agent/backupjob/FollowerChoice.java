@@ -10,6 +10,7 @@ import io.kvorum.node.cli.command.Invocation;
 import io.kvorum.node.client.cluster.Client;
 import io.kvorum.node.client.cluster.ClientConfig;
 import io.kvorum.node.client.compat.ClientFailure;
+import io.kvorum.node.client.identity.Addressee;
 import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
@@ -67,7 +68,7 @@ final class FollowerChoice {
             : invocation.settings().withCommandTimeout(CALL_TIMEOUT);
     Client client;
     try {
-      client = invocation.open(settings);
+      client = invocation.open(settings, Addressee.cluster(run.flags().expectedClusterId()));
     } catch (ClientFailure e) {
       throw RemoteMember.failure("the store", e.type(), e.text());
     }

@@ -79,7 +79,10 @@ sealed interface RestoreSource extends AutoCloseable {
       reject(run, ARCHIVE_FLAGS, "an archive, not a data directory");
       return new FromDataDirectory(run, local(source));
     }
-    reject(run, List.of("expect-cluster-id", "save-to"), "--from-data-dir");
+    reject(run, List.of("save-to"), "--from-data-dir");
+    if (!run.flags().values().isSet("save-first")) {
+      reject(run, List.of("expect-cluster-id"), "--from-data-dir or --save-first");
+    }
     if (isInBucket(source) && source.endsWith(".db")) {
       reject(run, ARCHIVE_FLAGS, "an archive, not one object");
       return new FromObject(run);

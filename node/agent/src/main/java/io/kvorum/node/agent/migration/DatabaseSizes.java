@@ -20,21 +20,16 @@ final class DatabaseSizes {
   private static final Duration INTERVAL = Duration.ofSeconds(5);
   private static final Duration FIRST_WAIT = Duration.ofSeconds(1);
 
-  private final Supplier<List<EndpointClient>> members;
-
   /// The last answer, by member ID.
   private final Map<Long, Long> bytes = new ConcurrentHashMap<>();
 
   private boolean hasAsked;
   private long askedAtNanos;
 
-  /// @param members opens a client for each endpoint
-  DatabaseSizes(Supplier<List<EndpointClient>> members) {
-    this.members = members;
-  }
-
   /// The largest size; 0 until each of these voters has answered.
-  long largest(List<Member> voters) {
+  ///
+  /// @param members opens a client for each endpoint
+  long largest(List<Member> voters, Supplier<List<EndpointClient>> members) {
     if (!hasAsked || System.nanoTime() - askedAtNanos > INTERVAL.toNanos()) {
       askedAtNanos = System.nanoTime();
       List<EndpointClient> clients = members.get();

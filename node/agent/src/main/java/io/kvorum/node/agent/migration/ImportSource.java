@@ -2,6 +2,7 @@ package io.kvorum.node.agent.migration;
 
 import io.kvorum.node.cli.command.Invocation;
 import io.kvorum.node.cli.command.SecondClusterFlags;
+import io.kvorum.node.client.CallFailure;
 import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.client.EndpointClient;
 import io.kvorum.node.client.Login;
@@ -9,8 +10,12 @@ import io.kvorum.node.client.cluster.ClientChannels;
 import io.kvorum.node.client.cluster.ClientConfig;
 import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.GoText;
+import io.kvorum.node.client.identity.Addressee;
+import io.kvorum.node.client.identity.WrongAddressee;
 import io.kvorum.node.net.limits.CpuLimit;
+import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.Member;
+import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.standby.SourceStatus;
 import io.kvorum.node.standby.Phases;
 import io.kvorum.node.standby.StoreFailure;
@@ -26,6 +31,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorCompletionService;
@@ -65,7 +71,7 @@ public final class ImportSource {
   private final Map<ClientEndpoint, InetSocketAddress> addresses = new ConcurrentHashMap<>();
 
   private final BiFunction<String, Integer, InetSocketAddress> resolver;
-  private final DatabaseSizes sizes = new DatabaseSizes(this::clients);
+  private final DatabaseSizes sizes = new DatabaseSizes();
   private Future<?> lookup = CompletableFuture.completedFuture("");
 
   public ImportSource(Invocation invocation) throws ClientFailure, IOException {
@@ -113,6 +119,7 @@ public final class ImportSource {
       throws StoreFailure, IOException {
     try (SourceConnection source = connect(() -> TIMEOUT, file.resolveSibling(""), 0)) {
       SourceStatus facts = source.facts();
+      requireOneCluster(facts.getClusterId());
       long bytes = source.status().getDbSizeInUse();
       require(
           facts.getRevision() > 1,
@@ -129,6 +136,36 @@ public final class ImportSource {
     }
   }
 
+  /// Nothing tells yet which cluster is meant, and the first to answer may be a stranger on the old
+  /// address of a member.
+  private void requireOneCluster(long clusterId) throws StoreFailure {
+    Optional<CallFailure> other =
+        clients(clusterId).stream()
+            .gather(Gatherers.mapConcurrent(Integer.MAX_VALUE, ImportSource::rejection))
+            .flatMap(Optional::stream)
+            .findAny();
+    if (other.isPresent()) {
+      throw new StoreFailure(
+          Side.SOURCE,
+          Kind.UNAVAILABLE,
+          "its endpoints lead to cluster %x and to another one: %s"
+              .formatted(clusterId, other.get().getMessage()));
+    }
+  }
+
+  private static Optional<CallFailure> rejection(EndpointClient client) {
+    try (client) {
+      var _ =
+          client.call(
+              MaintenanceGrpc.getStatusMethod(),
+              StatusRequest.getDefaultInstance(),
+              Duration.ofMillis(DIAL_MILLIS));
+      return Optional.empty();
+    } catch (CallFailure e) {
+      return WrongAddressee.of(e.status()).map(_ -> e);
+    }
+  }
+
   private static void require(boolean condition, String otherwise) throws StoreFailure {
     if (!condition) {
       throw new StoreFailure(Side.SOURCE, Kind.REJECTED, otherwise);
@@ -142,7 +179,7 @@ public final class ImportSource {
       throws StoreFailure {
     var unused = new ArrayList<SourceConnection>();
     var attempts = new ExecutorCompletionService<SourceConnection>(Thread::startVirtualThread);
-    clients()
+    clients(clusterId)
         .forEach(client -> {
           var connection = new SourceConnection(client, timeout, work);
           unused.add(connection);
@@ -155,8 +192,9 @@ public final class ImportSource {
         Future<SourceConnection> attempt = attempts.take();
         if (attempt.state() == Future.State.SUCCESS) {
           chosen = attempt.resultNow();
-          if (clusterId == 0 || chosen.status().getHeader().getClusterId() == clusterId) {
-            chosen.reportVotersTo(this::learn, sizes::largest);
+          long found = chosen.status().getHeader().getClusterId();
+          if (clusterId == 0 || found == clusterId) {
+            chosen.reportVotersTo(this::learn, all -> sizes.largest(all, () -> clients(found)));
             break;
           }
         } else if (attempt.exceptionNow() instanceof StoreFailure failure) {
@@ -177,8 +215,9 @@ public final class ImportSource {
     return chosen;
   }
 
-  private List<EndpointClient> clients() {
-    return endpoints().map(each -> channels.client("endpoint", each).as(login)).toList();
+  private List<EndpointClient> clients(long clusterId) {
+    Addressee cluster = Addressee.cluster(clusterId);
+    return endpoints().map(each -> channels.client("endpoint", each, cluster).as(login)).toList();
   }
 
   private Stream<ClientEndpoint> endpoints() {

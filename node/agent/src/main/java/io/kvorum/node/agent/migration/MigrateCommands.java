@@ -10,6 +10,7 @@ import io.kvorum.node.cli.terminal.ShutdownSignals;
 import io.kvorum.node.client.cluster.Client;
 import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
+import io.kvorum.node.client.identity.FollowedCluster;
 import io.kvorum.node.client.keys.KeySpan;
 import io.kvorum.node.client.keys.RemoteStore;
 import io.kvorum.node.proto.etcd.AlarmMember;
@@ -175,7 +176,7 @@ public final class MigrateCommands {
             .setWithoutFence(flags.on("without-fence"))
             .setWithoutProbe(flags.on("without-fence") && flags.on("without-probe"))
             .build();
-    try (Client client = invocation.open(invocation.settings())) {
+    try (Client client = open(invocation)) {
       if (!request.getWithoutFence()
           && client
                   .read(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance())
@@ -249,9 +250,14 @@ public final class MigrateCommands {
     }
   }
 
+  private static Client open(Invocation invocation) throws ClientFailure, IOException {
+    return invocation.open(
+        invocation.settings(), FollowedCluster.inTurn(invocation.settings().endpoints()));
+  }
+
   private static void status(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(0, "migrate status takes no arguments");
-    try (Client client = invocation.open(invocation.settings())) {
+    try (Client client = open(invocation)) {
       StandbyState state = read(client);
       StandbyRecord record = state.getRecord();
       invocation.println(
@@ -275,7 +281,7 @@ public final class MigrateCommands {
 
   private static void fence(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(0, "migrate fence takes no arguments");
-    try (Client client = invocation.open(invocation.settings())) {
+    try (Client client = open(invocation)) {
       if (client
           .read(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance())
           .getAlarmsList()

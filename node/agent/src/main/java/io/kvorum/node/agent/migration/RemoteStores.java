@@ -11,6 +11,8 @@ import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.Login;
 import io.kvorum.node.client.cluster.ClientChannels;
 import io.kvorum.node.client.compat.ClientFailure;
+import io.kvorum.node.client.identity.FollowedCluster;
+import io.kvorum.node.client.identity.WrongAddressee;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
@@ -44,6 +46,10 @@ final class RemoteStores implements Stores, Stores.Target {
   private final List<ClientEndpoint> endpoints;
   private final ClientChannels channels;
   private final Login login;
+
+  /// A new import has another ID, and the agent outlives it.
+  private final FollowedCluster standby;
+
   private volatile Duration timeout = Duration.ZERO;
   private int attempts;
   private EndpointClient member;
@@ -55,12 +61,13 @@ final class RemoteStores implements Stores, Stores.Target {
     endpoints = invocation.settings().endpoints();
     channels = new ClientChannels(invocation.settings().withLimits(LIMITS));
     login = invocation.login(invocation.settings());
+    standby = FollowedCluster.inTurn(endpoints);
     member = nextMember();
   }
 
   private EndpointClient nextMember() {
     return channels
-        .client("endpoint", endpoints.get(Math.floorMod(attempts++, endpoints.size())))
+        .client("endpoint", endpoints.get(Math.floorMod(attempts++, endpoints.size())), standby)
         .as(login);
   }
 
@@ -116,7 +123,8 @@ final class RemoteStores implements Stores, Stores.Target {
     return call(KVGrpc.getRangeMethod(), request);
   }
 
-  /// It skips members that do not run. After any other failure the next call goes to another one.
+  /// It skips members that do not run, and strangers. After any other failure the next call goes to
+  /// another one.
   private <Q, R> R call(MethodDescriptor<Q, R> method, Q request) throws StoreFailure {
     for (int left = endpoints.size() - 1; ; left--) {
       try {
@@ -124,7 +132,9 @@ final class RemoteStores implements Stores, Stores.Target {
       } catch (CallFailure e) {
         member.close();
         member = nextMember();
-        if (left == 0 || e.type() != ErrorType.NOT_LISTENING) {
+        boolean isAbsent =
+            e.type() == ErrorType.NOT_LISTENING || WrongAddressee.of(e.status()).isPresent();
+        if (left == 0 || !isAbsent) {
           throw failure(Side.TARGET, e);
         }
       }

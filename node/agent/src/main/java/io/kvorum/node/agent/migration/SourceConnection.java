@@ -12,6 +12,8 @@ import io.kvorum.node.client.EndpointClient;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.Login;
 import io.kvorum.node.client.compat.ClientFailure;
+import io.kvorum.node.client.identity.Identity;
+import io.kvorum.node.client.identity.WrongAddressee;
 import io.kvorum.node.client.keys.KeySpan;
 import io.kvorum.node.etcdformat.BackupContents;
 import io.kvorum.node.etcdformat.BackupFile;
@@ -82,10 +84,14 @@ final class SourceConnection implements Stores.Source {
 
   private static final long MIN_SNAPSHOT_BYTES_PER_SECOND = 1_000_000;
 
+  private static final RangeRequest COUNT =
+      RangeRequest.newBuilder().setKey(KeySpan.ZERO).setCountOnly(true).build();
+
   private final EndpointClient client;
   private final Supplier<Duration> timeout;
   private final Path work;
   private StatusResponse status = StatusResponse.getDefaultInstance();
+  private boolean isStranger;
   private Consumer<List<Member>> votersListener = _ -> {};
   private ToLongFunction<List<Member>> largestDatabase = _ -> 0;
   private volatile @Nullable WatchSpool spool;
@@ -96,9 +102,20 @@ final class SourceConnection implements Stores.Source {
     this.work = work;
   }
 
-  /// Checks that the member has a leader.
+  /// Checks that the member has a leader. A member of another cluster is not asked anything, and
+  /// its [#facts] have only that cluster's ID.
   SourceConnection open() throws StoreFailure {
-    var _ = header();
+    try {
+      var _ = client.call(KVGrpc.getRangeMethod(), COUNT, timeout.get());
+    } catch (CallFailure e) {
+      Identity other = WrongAddressee.of(e.status()).orElseThrow(() -> failure(e));
+      isStranger = true;
+      status =
+          StatusResponse.newBuilder()
+              .setHeader(ResponseHeader.newBuilder().setClusterId(other.clusterId()))
+              .build();
+      return this;
+    }
     status = call(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
     return this;
   }
@@ -120,11 +137,6 @@ final class SourceConnection implements Stores.Source {
   /// The member's status when it was opened.
   StatusResponse status() {
     return status;
-  }
-
-  private ResponseHeader header() throws StoreFailure {
-    return range(RangeRequest.newBuilder().setKey(KeySpan.ZERO).setCountOnly(true).build())
-        .getHeader();
   }
 
   private <Q, R extends Message> R call(MethodDescriptor<Q, R> method, Q request)
@@ -176,6 +188,9 @@ final class SourceConnection implements Stores.Source {
 
   @Override
   public SourceStatus facts() throws StoreFailure {
+    if (isStranger) {
+      return SourceStatus.newBuilder().setClusterId(status.getHeader().getClusterId()).build();
+    }
     List<Member> voters = voters();
     votersListener.accept(voters);
     SourceStatus.Builder facts =
@@ -186,7 +201,7 @@ final class SourceConnection implements Stores.Source {
     call(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance())
         .getAlarmsList()
         .forEach(alarm -> facts.addAlarms(alarm.getMemberID()));
-    ResponseHeader header = header();
+    ResponseHeader header = range(COUNT).getHeader();
     return facts.setClusterId(header.getClusterId()).setRevision(header.getRevision()).build();
   }
 

@@ -1,6 +1,7 @@
 package io.kvorum.node.agent.migration;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.grpc.HandlerRegistry;
@@ -63,6 +64,7 @@ final class ImportSourceTest {
   @TempDir private Path directory;
   private final List<Server> servers = new CopyOnWriteArrayList<>();
   private final List<Member> members = new CopyOnWriteArrayList<>();
+  private final List<String> calls = new CopyOnWriteArrayList<>();
   private final CountDownLatch snapshotBegan = new CountDownLatch(1);
   private volatile StatusResponse status = StatusResponse.getDefaultInstance();
   private volatile String downgradeTarget = "";
@@ -241,6 +243,50 @@ final class ImportSourceTest {
     }
   }
 
+  @Test
+  void strangerOnTheAddressOfTheSource_getsNoFence() throws Exception {
+    status = ofCluster(1);
+    try (SourceConnection connection = connect(source(addMember()))) {
+      int port = servers.getFirst().getPort();
+      servers.getFirst().shutdownNow().awaitTermination();
+      assertThrows(StoreFailure.class, connection::facts);
+      status = ofCluster(2);
+      var _ = addMember(port);
+      calls.clear();
+
+      assertThrows(StoreFailure.class, () -> connection.setFence(7, true));
+
+      assertThat(calls).containsOnly("etcdserverpb.Cluster/MemberList");
+    }
+  }
+
+  @Test
+  void stranger_getsNoPassword_andIsReportedByItsId() throws Exception {
+    status = ofCluster(2);
+    ImportSource source = source(addMember(), "--source-user=u:new");
+    try (SourceConnection connection = source.connect(() -> BOUND, directory, 1)) {
+      assertThat(connection.facts().getClusterId()).isEqualTo(2);
+    }
+    assertThat(calls).containsOnly("etcdserverpb.Cluster/MemberList");
+  }
+
+  @Test
+  void firstCopy_isNotTakenWhileTheEndpointsDisagree() throws Exception {
+    status = ofCluster(1);
+    String one = addMember();
+    status = ofCluster(2);
+    ImportSource source = source(one + "," + addMember());
+
+    assertThatThrownBy(() -> source.download(directory.resolve("copy"), 0, _ -> {}))
+        .hasMessageContaining("and to another one");
+  }
+
+  private static StatusResponse ofCluster(long id) {
+    return StatusResponse.newBuilder()
+        .setHeader(ResponseHeader.newBuilder().setClusterId(id))
+        .build();
+  }
+
   private StoreFailure.Kind failure(ImportSource source) {
     return assertThrows(StoreFailure.class, () -> connect(source)).kind();
   }
@@ -273,18 +319,23 @@ final class ImportSourceTest {
 
   /// Starts a fake member, and returns its URL.
   private String addMember() throws IOException {
+    return addMember(0);
+  }
+
+  private String addMember(int port) throws IOException {
     StatusResponse own = status;
     var registry =
         new HandlerRegistry() {
           @Override
           public ServerMethodDefinition<?, ?> lookupMethod(String name, @Nullable String host) {
+            calls.add(name);
             return methods(own)
                 .filter(each -> each.getMethodDescriptor().getFullMethodName().equals(name))
                 .findFirst()
                 .orElseThrow();
           }
         };
-    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
     servers.add(
         NettyServerBuilder.forAddress(address).fallbackHandlerRegistry(registry).build().start());
     String url = "http://127.0.0.1:" + servers.getLast().getPort();
@@ -297,7 +348,10 @@ final class ImportSourceTest {
         ServerMethodDefinition.create(
             MaintenanceGrpc.getSnapshotMethod(),
             ServerCalls.asyncServerStreamingCall((_, _) -> snapshotBegan.countDown())),
-        method(KVGrpc.getRangeMethod(), _ -> !needsLogin, RangeResponse.getDefaultInstance()),
+        method(
+            KVGrpc.getRangeMethod(),
+            _ -> !needsLogin,
+            RangeResponse.newBuilder().setHeader(own.getHeader()).build()),
         method(MaintenanceGrpc.getStatusMethod(), _ -> true, own),
         method(
             MaintenanceGrpc.getDowngradeMethod(),
@@ -309,7 +363,10 @@ final class ImportSourceTest {
         method(
             ClusterGrpc.getMemberListMethod(),
             _ -> true,
-            MemberListResponse.newBuilder().addAllMembers(members).build()),
+            MemberListResponse.newBuilder()
+                .setHeader(own.getHeader())
+                .addAllMembers(members)
+                .build()),
         method(
             AuthGrpc.getAuthenticateMethod(),
             login -> {

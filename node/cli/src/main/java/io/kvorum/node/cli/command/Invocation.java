@@ -15,6 +15,8 @@ import io.kvorum.node.client.Login;
 import io.kvorum.node.client.cluster.Client;
 import io.kvorum.node.client.cluster.ClientConfig;
 import io.kvorum.node.client.compat.ClientFailure;
+import io.kvorum.node.client.identity.Addressee;
+import io.kvorum.node.client.identity.FollowedCluster;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,7 @@ public final class Invocation implements AutoCloseable {
   private final ParsedCommand line;
   private final Console console;
   private final OutputFormat format;
+  private Addressee addressee = Addressee.ANYONE;
   private @Nullable Client client;
 
   public Invocation(ClientConfig settings, ParsedCommand line, Console console) {
@@ -67,17 +70,23 @@ public final class Invocation implements AutoCloseable {
     return console;
   }
 
+  /// Keeps [#client] with one cluster. A command that outlasts its connections calls this first.
+  public void followOneCluster() {
+    addressee = FollowedCluster.inTurn(settings.endpoints());
+  }
+
   /// The client, which is opened on first use.
   public Client client() throws ClientFailure, ConsoleOutput.Closed {
     if (client == null) {
-      client = open(settings);
+      client = open(settings, addressee);
     }
     return client;
   }
 
   /// Opens a client that the caller closes.
-  public Client open(ClientConfig config) throws ClientFailure, ConsoleOutput.Closed {
-    return Client.open(config, login(config), this::warn);
+  public Client open(ClientConfig config, Addressee meant)
+      throws ClientFailure, ConsoleOutput.Closed {
+    return Client.open(config, login(config), meant, this::warn);
   }
 
   /// Prompts for the password if there is none.

@@ -12,6 +12,7 @@ import io.kvorum.node.client.Login;
 import io.kvorum.node.client.RpcErrors;
 import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
+import io.kvorum.node.client.identity.Addressee;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -38,15 +39,18 @@ public final class Client implements AutoCloseable {
   private final Consumer<String> warnings;
   private final List<EndpointClient> connections;
   private final Login login;
-  private final ClientChannels transport;
+  private final Transport transport;
 
   /// The index of the connection for the next call. The clients of `as` and `within` share it.
   private AtomicInteger current = new AtomicInteger();
 
+  /// How the clients of one [#open] connect, and to whom.
+  private record Transport(ClientChannels channels, Addressee addressee) {}
+
   private Client(
       ClientConfig settings,
       Consumer<String> warnings,
-      ClientChannels transport,
+      Transport transport,
       List<EndpointClient> connections,
       Login login) {
     this.transport = transport;
@@ -59,9 +63,10 @@ public final class Client implements AutoCloseable {
   /// Creates a client and authenticates if a user is set. Connections open on first use.
   ///
   /// @param warnings gets the last error of each endpoint when a call times out
-  public static Client open(ClientConfig settings, Login login, Consumer<String> warnings)
+  public static Client open(
+      ClientConfig settings, Login login, Addressee addressee, Consumer<String> warnings)
       throws ClientFailure {
-    var transport = new ClientChannels(settings);
+    var transport = new Transport(new ClientChannels(settings), addressee);
     try {
       Client client =
           new Client(settings, warnings, transport, List.of(), login).of(settings.endpoints());
@@ -70,16 +75,24 @@ public final class Client implements AutoCloseable {
       }
       return client;
     } catch (ClientFailure e) {
-      transport.shutDown();
+      transport.channels().shutDown();
       throw e;
     }
   }
 
-  /// A client for other endpoints, with the same settings and user.
+  /// A client with its own connections, and the same settings, user and addressee.
   public Client of(List<ClientEndpoint> endpoints) {
+    return of(endpoints, transport.addressee());
+  }
+
+  /// A client for the endpoints of another addressee, with the same settings and user.
+  public Client of(List<ClientEndpoint> endpoints, Addressee addressee) {
     List<EndpointClient> others =
-        endpoints.stream().map(endpoint -> transport.client("endpoint", endpoint)).toList();
-    return new Client(settings, warnings, transport, others, login);
+        endpoints.stream()
+            .map(endpoint -> transport.channels().client("endpoint", endpoint, addressee))
+            .toList();
+    return new Client(
+        settings, warnings, new Transport(transport.channels(), addressee), others, login);
   }
 
   /// A client that shares this one's connections, with the user of another.
@@ -242,6 +255,6 @@ public final class Client implements AutoCloseable {
   /// Closes this client and all that were derived from it, and ends their I/O thread.
   public void shutDown() {
     close();
-    transport.shutDown();
+    transport.channels().shutDown();
   }
 }

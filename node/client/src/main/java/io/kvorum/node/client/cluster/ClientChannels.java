@@ -5,6 +5,7 @@ import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.client.ClientTls;
 import io.kvorum.node.client.EndpointClient;
 import io.kvorum.node.client.compat.ClientFailure;
+import io.kvorum.node.client.identity.Addressee;
 import io.kvorum.node.net.tls.Pem;
 import io.kvorum.node.net.tls.PresentedChain;
 import io.netty.handler.ssl.JdkSslContext;
@@ -53,10 +54,12 @@ public final class ClientChannels {
   }
 
   /// A client without a user. It connects on first use.
-  public EndpointClient client(String side, ClientEndpoint endpoint) {
+  public EndpointClient client(String side, ClientEndpoint endpoint, Addressee addressee) {
     SslContext context = endpoint.secure() || settings.tls().wanted() ? tls : null;
     return new EndpointClient(
-        side, endpoint, () -> channels.connect(endpoint, context, settings.tls().serverName()));
+        side,
+        endpoint,
+        () -> channels.connect(endpoint, context, settings.tls().serverName(), addressee));
   }
 
   private static SslContext tls(ClientConfig.Tls files) throws ClientFailure {

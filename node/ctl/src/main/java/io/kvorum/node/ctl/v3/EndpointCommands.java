@@ -6,17 +6,18 @@ import io.kvorum.node.cli.command.Subcommand;
 import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.cli.format.Printout;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
-import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.cluster.Client;
 import io.kvorum.node.client.cluster.ClientConfig;
 import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.GoText;
+import io.kvorum.node.client.identity.Addressee;
 import io.kvorum.node.proto.etcd.AlarmMember;
 import io.kvorum.node.proto.etcd.HashKVRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.Member;
+import io.kvorum.node.proto.etcd.MemberListResponse;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
@@ -154,18 +155,22 @@ public final class EndpointCommands {
     if (!invocation.flags().on("cluster")) {
       return invocation.client().each();
     }
-    var endpoints = new ArrayList<ClientEndpoint>();
+    var clients = new ArrayList<Client>();
     try {
-      for (Member member : MemberCommands.list(invocation.client(), true).getMembersList()) {
+      MemberListResponse list = MemberCommands.list(invocation.client(), true);
+      for (Member member : list.getMembersList()) {
         for (String url : member.getClientURLsList()) {
-          endpoints.add(ClientConfig.endpoint(url));
+          clients.add(
+              invocation
+                  .client()
+                  .of(List.of(ClientConfig.endpoint(url)), Addressee.advertising(list, url)));
         }
       }
     } catch (ClientFailure e) {
       throw ClientFailure.error(
           "failed to fetch endpoints from etcd cluster member list: " + e.text());
     }
-    return invocation.client().of(endpoints).each();
+    return clients;
   }
 
   /// Calls all endpoints concurrently and returns the results of those that succeed. Each failure

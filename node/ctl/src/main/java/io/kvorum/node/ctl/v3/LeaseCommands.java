@@ -90,6 +90,7 @@ public final class LeaseCommands {
 
   private static void keepAlive(Invocation invocation) throws ClientFailure, IOException {
     long id = leaseId(invocation, "lease keep-alive command needs lease ID as argument");
+    invocation.followOneCluster();
     new LeaseRenewer(invocation, invocation.client(), id).run();
   }
 

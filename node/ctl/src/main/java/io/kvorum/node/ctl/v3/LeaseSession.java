@@ -52,6 +52,7 @@ final class LeaseSession implements AutoCloseable {
   static LeaseSession begin(Invocation invocation, long ttlSeconds)
       throws ClientFailure, IOException {
     var request = LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();
+    invocation.followOneCluster();
     Client client = invocation.client();
     var granted = client.write(LeaseGrpc.getLeaseGrantMethod(), request);
     var session =

@@ -11,6 +11,7 @@ import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.client.cluster.Client;
 import io.kvorum.node.client.cluster.ClientConfig;
 import io.kvorum.node.client.compat.ClientFailure;
+import io.kvorum.node.client.identity.FollowedCluster;
 import io.kvorum.node.client.keys.ChangeFeed;
 import io.kvorum.node.client.keys.KeyPager;
 import io.kvorum.node.client.keys.KeySpan;
@@ -85,7 +86,8 @@ public final class MirrorCommand {
     List<ClientEndpoint> destination =
         ClientConfig.endpoints(List.of(invocation.argument(0).split(",", -1)));
     ClientConfig other = SecondClusterFlags.settings(invocation, "dest-", destination);
-    try (Client target = invocation.open(other)) {
+    invocation.followOneCluster();
+    try (Client target = invocation.open(other, FollowedCluster.inTurn(destination))) {
       KeySpan scope = KeySpan.prefix(ByteString.copyFromUtf8(prefix));
       var mirror =
           new MirrorCommand(

@@ -43,6 +43,7 @@ public final class WatchCommand {
   private WatchCommand() {}
 
   private static void run(Invocation invocation) throws ClientFailure, IOException {
+    invocation.followOneCluster();
     var session = new WatchSession(invocation);
     if (invocation.flags().on("interactive")) {
       Thread.ofVirtual().start(() -> readLines(invocation, session));

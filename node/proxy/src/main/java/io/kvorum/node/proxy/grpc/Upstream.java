@@ -7,6 +7,8 @@ import io.grpc.ManagedChannel;
 import io.grpc.NameResolverRegistry;
 import io.grpc.netty.NegotiationType;
 import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.node.client.identity.FollowedCluster;
+import io.kvorum.node.client.identity.VerifyingBalancer;
 import io.kvorum.node.config.Endpoint;
 import io.kvorum.node.config.ProxyConfig;
 import io.kvorum.node.net.background.Timers;
@@ -17,13 +19,15 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslContext;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// The gRPC channel to the members: one connection each, used round robin among those that report
-/// healthy.
+/// The gRPC channel to the members: one connection each, used round robin among those that belong
+/// to the cluster and report healthy.
 final class Upstream implements AutoCloseable {
 
   /// A connection attempt that takes longer is retried.
@@ -38,13 +42,12 @@ final class Upstream implements AutoCloseable {
   /// The limit for all headers of a response.
   private static final int MAX_METADATA_BYTES = 64 << 10;
 
-  /// Round robin with health checks. A member without the health service counts as healthy.
-  private static final Map<String, ?> ROUND_ROBIN =
-      Map.of(
-          "loadBalancingConfig",
-          List.of(Map.of("round_robin", Map.of())),
-          "healthCheckConfig",
-          Map.of("serviceName", ""));
+  /// A member without the health service counts as healthy.
+  private static final Map<String, ?> HEALTH_CHECKS =
+      Map.of("healthCheckConfig", Map.of("serviceName", ""));
+
+  /// How long the first calls wait for most endpoints to tell their cluster.
+  private static final Duration FIRST_WAIT = Duration.ofMillis(500);
 
   private final MemberResolver members;
   private final ManagedChannel channel;
@@ -66,7 +69,7 @@ final class Upstream implements AutoCloseable {
                 TcpKeepAlive.enable(
                     loops.nativeTransport() ? new EpollSocketChannel() : new NioSocketChannel()))
             .directExecutor()
-            .defaultServiceConfig(ROUND_ROBIN)
+            .defaultServiceConfig(HEALTH_CHECKS)
             .disableServiceConfigLookUp()
             .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
             .withOption(ChannelOption.TCP_NODELAY, true)
@@ -87,6 +90,11 @@ final class Upstream implements AutoCloseable {
     } else {
       builder.negotiationType(NegotiationType.TLS).sslContext(tls);
     }
+    VerifyingBalancer.install(
+        builder,
+        "round_robin",
+        new FollowedCluster(
+            () -> Set.copyOf(members.endpoints()).size(), FIRST_WAIT, System::nanoTime));
     this.channel = builder.build();
     this.retrying =
         Timers.every(

@@ -6,6 +6,7 @@ import io.grpc.ServerServiceDefinition;
 import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.config.Url;
+import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.standby.StandbyGrpc;
 import io.kvorum.node.server.api.AuditLog;
 import io.kvorum.node.server.api.auth.AdminPort;
@@ -149,7 +150,7 @@ public final class ClientPorts implements ClientListeners {
       var admin = new AdminPort(config.auth(), status::isStandby);
       ports.listenApart(
           listener,
-          new Ports.Content(audited(behind(admin, services)), null),
+          new Ports.Content(identified(audited(behind(admin, services)), status), null),
           Objects.requireNonNull(adminTls));
     }
     // Without authentication, any client could change or open a standby.
@@ -160,12 +161,27 @@ public final class ClientPorts implements ClientListeners {
                     || !service.getServiceDescriptor().getName().equals(StandbyGrpc.SERVICE_NAME))
             .toList();
     boolean apart = !config.listen().clientHttpUrls().isEmpty();
-    listen(config.listen().clientUrls(), new Ports.Content(audited(offered), apart ? null : pages));
+    listen(
+        config.listen().clientUrls(),
+        new Ports.Content(identified(audited(offered), status), apart ? null : pages));
     listen(config.listen().clientHttpUrls(), new Ports.Content(List.of(), pages));
     Stream.of(config.listen().clientUrls(), config.listen().clientHttpUrls())
         .flatMap(List::stream)
         .distinct()
         .forEach(ClientPorts::logServing);
+  }
+
+  /// Only the calls of the service Cluster pass the interceptor, so a put costs no more.
+  private List<ServerServiceDefinition> identified(
+      List<ServerServiceDefinition> services, LocalStatus status) {
+    LocalStatus.Summary own = status.currentStatus();
+    var answer = new IdentityAnswer(own.clusterId(), own.memberId(), config.cluster());
+    return services.stream()
+        .map(each ->
+            each.getServiceDescriptor().getName().equals(ClusterGrpc.SERVICE_NAME)
+                ? ServerInterceptors.intercept(each, answer)
+                : each)
+        .toList();
   }
 
   private List<ServerServiceDefinition> audited(List<ServerServiceDefinition> services) {

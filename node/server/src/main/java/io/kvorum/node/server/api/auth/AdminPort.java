@@ -31,7 +31,7 @@ import javax.net.ssl.SSLSession;
 ///
 /// A peer's certificate may do everything, as it could on the peer port. The backup password may do
 /// what a backup needs, and the import password may fill a standby. Nothing else is admitted, even
-/// while authentication is disabled.
+/// while authentication is disabled. Only the question who the member is gets its answer earlier.
 public final class AdminPort implements ServerInterceptor {
   static final Context.Key<Boolean> ADMITTED = Context.keyWithDefault("admitted", false);
 
