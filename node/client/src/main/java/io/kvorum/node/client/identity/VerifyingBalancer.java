@@ -1,6 +1,5 @@
 package io.kvorum.node.client.identity;
 
-import io.kvorum.node.net.background.Timers;
 import io.grpc.ConnectivityState;
 import io.grpc.ConnectivityStateInfo;
 import io.grpc.LoadBalancer;
@@ -9,11 +8,11 @@ import io.grpc.LoadBalancerRegistry;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.NameResolver;
 import io.grpc.Status;
-import io.grpc.SynchronizationContext;
 import io.grpc.util.ForwardingLoadBalancer;
 import io.grpc.util.ForwardingLoadBalancerHelper;
 import io.grpc.util.ForwardingSubchannel;
 import io.kvorum.node.client.identity.Addressee.Verdict;
+import io.kvorum.node.net.background.Timers;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.ArrayList;
@@ -69,7 +68,12 @@ public final class VerifyingBalancer extends ForwardingLoadBalancer {
         Objects.requireNonNull(
                 LoadBalancerRegistry.getDefaultRegistry().getProvider(settings.policy()))
             .newLoadBalancer(new ConnectionFactory());
-    reviews = Timers.every(helper.getScheduledExecutorService(), REVIEW_SECONDS, TimeUnit.SECONDS, () -> helper.getSynchronizationContext().execute(this::review));
+    reviews =
+        Timers.every(
+            helper.getScheduledExecutorService(),
+            REVIEW_SECONDS,
+            TimeUnit.SECONDS,
+            () -> helper.getSynchronizationContext().execute(this::review));
   }
 
   private void review() {

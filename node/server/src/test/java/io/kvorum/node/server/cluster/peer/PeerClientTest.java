@@ -114,7 +114,8 @@ final class PeerClientTest {
   @Test
   void leaderThatIsListedWithTls_isNotCalledWithout() throws IOException {
     listen(second, 2);
-    var leader = new Sender(PeerHeaders.PROTOCOL, 1, LEADER, FOLLOWER, List.of(url(second)));
+    var leader =
+        new Sender(PeerHeaders.PROTOCOL, 1, LEADER, FOLLOWER, List.of(url(second)), Lineage.NONE);
     try (var listed = new ServerSocket(PORT, 0, InetAddress.ofLiteral(first))) {
       loop.execute(() -> transport.link(LEADER, List.of("https://" + first + ":" + PORT)));
       loop.execute(() -> transport.onStreamOpened(leader));
