@@ -145,6 +145,25 @@ final class ListingClientsIT {
     }
   }
 
+  /// The member has missed the user. A login that waited for it would outlast the five seconds.
+  @Test
+  @Tag("nightly")
+  void stalledDisk_withANewPassword() throws Exception {
+    FaultyCluster cluster = cluster(3).start();
+    MemberProcess stalled = cluster.member(0);
+    drainUnderLoad(
+        all(cluster), List.of(stalled), () -> closer.register(stalled.delaySyncs("300s")::close));
+
+    succeed(cluster.endpoints().getLast(), "user", "add", "root:secret");
+    succeed(cluster.endpoints().getLast(), "auth", "enable");
+
+    for (int i = 0; i < 2 * CALLS; i++) {
+      Program.Result put =
+          etcdctl(all(cluster), "--user=root:secret", "--dial-timeout=5s", "put", "k", "v");
+      assertThat(put.exitCode()).as(put.errors()).isZero();
+    }
+  }
+
   @Test
   @Tag("nightly")
   void stalledDisk_withTls() throws Exception {

@@ -1,14 +1,17 @@
 package io.kvorum.node.server.api;
 
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.Status;
 import io.kvorum.node.core.health.Need;
 import io.kvorum.node.proto.etcd.MemberListRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.TxnRequest;
+import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.Methods;
 import io.kvorum.node.transport.rpc.StreamRejection;
 import java.util.function.Predicate;
@@ -34,8 +37,31 @@ public record DrainInterceptor(Predicate<Need> serves) implements ServerIntercep
       reject.run();
       return new ServerCall.Listener<>() {};
     }
-    ServerCall.Listener<Q> handler = next.startCall(call, headers);
-    return need == Need.DATA ? new IfSerializable<>(handler, reject) : handler;
+    return switch (need) {
+      case DATA -> new IfSerializable<>(next.startCall(call, headers), reject);
+      case LEADER -> next.startCall(new IfLoginIsServed<>(call, reject), headers);
+      case MEMBER, LOG -> next.startCall(call, headers);
+    };
+  }
+
+  /// Only the attempt tells whether the member knows the password. etcd's Go client does not repeat
+  /// a login that ends with an error.
+  private static final class IfLoginIsServed<Q, S> extends SimpleForwardingServerCall<Q, S> {
+    private final Runnable reject;
+
+    IfLoginIsServed(ServerCall<Q, S> call, Runnable reject) {
+      super(call);
+      this.reject = reject;
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+      if (ApiError.LOGIN_UNAVAILABLE.text().equals(status.getDescription())) {
+        reject.run();
+      } else {
+        super.close(status, trailers);
+      }
+    }
   }
 
   /// Only the request tells whether old data will do.

@@ -37,7 +37,7 @@ final class Logins {
   /// An attempt is repeated when users or roles change during it. They rarely do.
   private static final int MAX_ATTEMPTS = 10;
 
-  /// The attempt of [LoginForwarding]. The usual ones follow, if this member hears a leader.
+  /// The attempt of [LoginForwarding]. The usual ones follow, if this member has recovered.
   private static final int FORWARDED = 0;
 
   /// Its login always fails. The error tells whether authentication is enabled.
@@ -208,8 +208,9 @@ final class Logins {
       super.fail(forLogin(error));
     }
 
+    /// A draining member would wait in vain for a password that it has missed.
     private void retry() {
-      if (attempt == FORWARDED && raft.leaderId() == 0) {
+      if (attempt == FORWARDED && (raft.leaderId() == 0 || forwarding.isOn().getAsBoolean())) {
         fail(ApiError.NO_LEADER);
       } else {
         context.run(() -> new Attempt(request, client, attempt + 1).start());
