@@ -14,6 +14,7 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.random.RandomGenerator;
@@ -188,7 +189,7 @@ final class MixedDirectoriesIT {
     cluster.close();
     for (int i = 0; i < 3; i++) {
       if (mix.get(i) != Kind.EMPTY) {
-        assertThat(keysOfAlone(cluster.member(i))).containsAll(keys.get(mix.get(i)));
+        assertThat(keysOfAlone(cluster.member(i))).containsAll(keysOf(mix.get(i)));
       }
     }
   }
@@ -214,15 +215,14 @@ final class MixedDirectoriesIT {
 
   private void prepareAllKinds() {
     use(Kind.OLD, List.of());
-    use(Kind.CURRENT, keys.get(Kind.OLD));
-    keys.put(Kind.NEIGHBOURS, keys.get(Kind.CURRENT));
+    use(Kind.CURRENT, keysOf(Kind.OLD));
+    keys.put(Kind.NEIGHBOURS, keysOf(Kind.CURRENT));
     for (Kind source : List.of(Kind.CURRENT, Kind.OLD)) {
       cluster.members().forEach(member -> restore(member, directory.resolve(source + ".db")));
       keep(
-          source == Kind.OLD ? Kind.RESTORED_FROM_OLD : Kind.RESTORED_FROM_CURRENT,
-          keys.get(source));
+          source == Kind.OLD ? Kind.RESTORED_FROM_OLD : Kind.RESTORED_FROM_CURRENT, keysOf(source));
     }
-    use(Kind.RESTORED_AND_USED, keys.get(Kind.OLD));
+    use(Kind.RESTORED_AND_USED, keysOf(Kind.OLD));
     cluster.members().forEach(MixedDirectoriesIT::empty);
     use(Kind.FORMED_AGAIN, List.of());
     cluster.members().forEach(MixedDirectoriesIT::empty);
@@ -239,6 +239,10 @@ final class MixedDirectoriesIT {
     cluster.members().forEach(member -> cluster.succeedAt(member.endpoint(), "del", "none"));
     cluster.close();
     keep(kind, Stream.concat(before.stream(), added.stream()).toList());
+  }
+
+  private List<String> keysOf(Kind kind) {
+    return Objects.requireNonNull(keys.get(kind));
   }
 
   private void keep(Kind kind, List<String> held) {
