@@ -22,6 +22,7 @@ final class ProxyDocument {
       ```
 
       - When a member is lost, watches resume on another one. Other calls in flight fail with `Unavailable`.
+      - It stays with its cluster when another one answers at a member's old address, [with a few exceptions](limits.md#reused-addresses). After a restore or a cut-over it [follows the new cluster](../design/proxies-and-tools.md#reused-addresses-and-late-dns).
       - Users log in with passwords. Members see only the proxy's certificate, which must have no common name.
       - `--namespace` is a prefix for keys, locks and elections. It does not confine roles, compactions, leases or backups.
       - With 1Gi of memory it holds 200,000 watches, and responses of about 100 MB.

@@ -72,9 +72,9 @@ final class PeerDialer {
   /// The peer's URLs in this member's list of members.
   private List<URI> urls;
 
-  /// The URLs that the peer gave when it last called. They differ if this member has missed an
-  /// update, which it cannot catch up with until it reaches the peer.
-  private List<URI> advertised = List.of();
+  /// The peer's URLs in its own list of members, if that is newer. This member may have missed an
+  /// update of them, which it cannot catch up with until it reaches the peer.
+  private List<URI> newerUrls = List.of();
 
   /// Where the peer accepted a stream last.
   private @Nullable PeerAddress found;
@@ -145,8 +145,8 @@ final class PeerDialer {
   }
 
   /// Searches without a pause, because the peer has called, perhaps from a new address.
-  void calledBy(List<URI> advertisedUrls) {
-    advertised = advertisedUrls;
+  void calledBy(List<URI> urlsOfNewerList) {
+    newerUrls = urlsOfNewerList;
     if (!isConnected()) {
       control.hurry();
       bulk.hurry();
@@ -159,6 +159,7 @@ final class PeerDialer {
   void moveTo(List<URI> newUrls) {
     if (!Set.copyOf(newUrls).equals(Set.copyOf(urls))) {
       urls = newUrls;
+      newerUrls = List.of();
       restart("the member's peer URLs have changed");
       lanes().forEach(Lane::discardAll);
     }
@@ -198,19 +199,18 @@ final class PeerDialer {
     searchAfter(Math.min(2 * pauseMillis, LAST_PAUSE_MILLIS));
   }
 
-  /// The advertised URLs come second, because a member that resumes needs no correct flag for them.
   private Set<URI> candidates() {
     var candidates = new LinkedHashSet<>(urls);
     if (hasFailed) {
-      advertised.stream().filter(this::mayReplaceUrl).forEach(candidates::add);
+      newerUrls.stream().filter(this::keepsTls).forEach(candidates::add);
     }
     return candidates;
   }
 
-  /// A stale flag must not turn TLS off, and the flag's default would lead back to this member.
-  private boolean mayReplaceUrl(URI other) {
-    return !"localhost".equals(other.getHost())
-        && urls.stream().anyMatch(url -> url.getScheme().equals(other.getScheme()));
+  /// Only the log may turn TLS off.
+  private boolean keepsTls(URI other) {
+    return "https".equals(other.getScheme())
+        || urls.stream().anyMatch(url -> url.getScheme().equals(other.getScheme()));
   }
 
   private void searchAfter(long millis) {

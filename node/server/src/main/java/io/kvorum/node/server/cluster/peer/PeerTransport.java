@@ -52,6 +52,9 @@ public final class PeerTransport implements PeerSender {
   /// Peers that have a link but are not known members.
   private final TreeSet<MemberId> unknownPeers = new TreeSet<>();
 
+  /// This member's URLs according to the local state, or else to its flags.
+  private List<String> ownUrls;
+
   private MemberId leader = MemberId.NONE;
   private boolean closed;
 
@@ -73,6 +76,7 @@ public final class PeerTransport implements PeerSender {
       Runnable onRemoved,
       Predicate<MemberId> snapshotReaders) {
     this.self = self;
+    this.ownUrls = self.urls();
     this.raftStage = raftStage;
     this.channels = channels;
     this.counters = counters;
@@ -93,7 +97,9 @@ public final class PeerTransport implements PeerSender {
     members = cluster.members().keySet();
     unknownPeers.removeAll(members);
     for (MemberRecord member : cluster.members().values()) {
-      if (!member.id().equals(self.id())) {
+      if (member.id().equals(self.id())) {
+        ownUrls = member.peerUrls();
+      } else {
         link(member.id(), member.peerUrls());
       }
     }
@@ -151,7 +157,7 @@ public final class PeerTransport implements PeerSender {
             self.clusterId(),
             self.id(),
             peer,
-            self.urls(),
+            ownUrls,
             self.lineage().get()));
   }
 
@@ -185,7 +191,9 @@ public final class PeerTransport implements PeerSender {
       }
       link(sender.from(), sender.urls());
     } else {
-      known.dialer().calledBy(PeerUrls.dialable(sender.urls()));
+      // An old copy of the peer's directory may still run at a former URL, and must get no vote.
+      boolean isAhead = sender.lineage().committed() > self.lineage().get().committed();
+      known.dialer().calledBy(isAhead ? PeerUrls.dialable(sender.urls()) : List.of());
     }
     recordReceived(sender.from(), 0);
   }

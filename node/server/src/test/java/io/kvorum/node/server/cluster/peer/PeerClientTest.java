@@ -42,6 +42,7 @@ final class PeerClientTest {
 
   private static final int PORT = 2380;
   private static final Duration BOUND = Duration.ofMinutes(2);
+  private static final long OWN_COMMIT = 10;
   private static final MemberId FOLLOWER = new MemberId(1);
   private static final MemberId LEADER = new MemberId(2);
 
@@ -50,7 +51,7 @@ final class PeerClientTest {
   private final RaftStage stage = new RaftStage(loop, 100, _ -> {});
   private final PeerTransport transport =
       new PeerTransport(
-          new PeerTransport.Self(1, FOLLOWER, List.of(), () -> Lineage.NONE),
+          new PeerTransport.Self(1, FOLLOWER, List.of(), () -> committed(OWN_COMMIT)),
           stage,
           new PeerChannels(loops.group(), loop, Optional.empty()),
           new MemberCounters(),
@@ -101,24 +102,31 @@ final class PeerClientTest {
   /// The follower was down when the leader's URL was updated. It can only learn of that from the
   /// leader's log, and gets no entries while it cannot answer.
   @Test
-  void leaderWhoseUpdateWasMissed_isFoundAtTheUrlThatItAdvertises() throws IOException {
+  void leaderWhoseUpdateWasMissed_isFoundAtItsNewUrl() throws IOException {
     listen(second, 2);
     link(first);
-    var leader =
-        new Sender(PeerHeaders.PROTOCOL, 1, LEADER, FOLLOWER, List.of(url(second)), Lineage.NONE);
-    loop.execute(() -> transport.onStreamOpened(leader));
+    callFromSecondAddress(OWN_COMMIT + 1);
 
     awaitAnswerFrom(2);
   }
 
   @Test
+  void oldCopyOfTheLeader_isNotCalledAtTheFormerUrl() throws IOException {
+    assertSecondAddressIsNotCalled("http", OWN_COMMIT - 1);
+  }
+
+  @Test
   void leaderThatIsListedWithTls_isNotCalledWithout() throws IOException {
+    assertSecondAddressIsNotCalled("https", OWN_COMMIT + 1);
+  }
+
+  private void assertSecondAddressIsNotCalled(String listedScheme, long callersCommit)
+      throws IOException {
     listen(second, 2);
-    var leader =
-        new Sender(PeerHeaders.PROTOCOL, 1, LEADER, FOLLOWER, List.of(url(second)), Lineage.NONE);
     try (var listed = new ServerSocket(PORT, 0, InetAddress.ofLiteral(first))) {
-      loop.execute(() -> transport.link(LEADER, List.of("https://" + first + ":" + PORT)));
-      loop.execute(() -> transport.onStreamOpened(leader));
+      loop.execute(
+          () -> transport.link(LEADER, List.of(listedScheme + "://" + first + ":" + PORT)));
+      callFromSecondAddress(callersCommit);
       // Both streams are tried in several searches. One that had found the leader would stop.
       listed.setSoTimeout((int) BOUND.toMillis());
       for (int attempt = 0; attempt < 10; attempt++) {
@@ -127,6 +135,17 @@ final class PeerClientTest {
     }
 
     assertThat(promotionError()).isEqualTo(ApiError.NO_LEADER);
+  }
+
+  private void callFromSecondAddress(long commit) {
+    var leader =
+        new Sender(
+            PeerHeaders.PROTOCOL, 1, LEADER, FOLLOWER, List.of(url(second)), committed(commit));
+    loop.execute(() -> transport.onStreamOpened(leader));
+  }
+
+  private static Lineage committed(long index) {
+    return new Lineage(Lineage.NONE.origin(), List.of(), index);
   }
 
   private void link(String... addresses) {
