@@ -41,6 +41,11 @@ final class OriginChecksum {
     accounts.roles().forEach(this::add);
   }
 
+  /// Only the choice counts, because each restore hashes the password with another salt.
+  void add(OperatorAccounts changes) {
+    hasher.putBoolean(changes.dropsManaged()).putBoolean(changes.passwordFile() != null);
+  }
+
   void add(Restore.Migration migration) {
     hasher.putBoolean(migration.fenced());
     add(migration.standby().mode().name());

@@ -49,6 +49,7 @@ public final class Restore {
   private static final int COMPACTION_STEP_CHANGES = 10_000;
 
   private final Path backup;
+  private final OriginChecksum checksum = new OriginChecksum();
   private final Options options;
   private final Migration migration;
   private final RestoredMember member;
@@ -163,8 +164,7 @@ public final class Restore {
             directory, StoreSettings.forHeap(Runtime.getRuntime().maxMemory()), _ -> {});
     try {
       RocksStore store = holder.current().store();
-      var checksum = new OriginChecksum();
-      RestoreResult result = fill(file, store, checksum);
+      RestoreResult result = fill(file, store);
       if (options.compact() > 0) {
         removeCompacted(store);
       }
@@ -177,7 +177,7 @@ public final class Restore {
     }
   }
 
-  private RestoreResult fill(BackupContents file, KvStore store, OriginChecksum checksum) {
+  private RestoreResult fill(BackupContents file, KvStore store) {
     var filling = new HistoryImport(store);
     long skippedTo =
         file.forEachChange(change -> {
@@ -188,9 +188,10 @@ public final class Restore {
     List<Lease> leases = leases(file.leases(), filling.attachedLeases());
     boolean isStandby = migration.standby().closed();
     OperatorAccounts accounts = isStandby ? OperatorAccounts.UNCHANGED : options.accounts();
-    Accounts.Copy usersAndRoles = accounts.applyTo(file.usersAndRoles());
-    filling.addAccounts(usersAndRoles, isStandby);
-    checksum.add(usersAndRoles);
+    Accounts.Copy saved = file.usersAndRoles();
+    filling.addAccounts(accounts.applyTo(saved), isStandby);
+    checksum.add(saved);
+    checksum.add(accounts);
     leases.forEach(checksum::add);
     checksum.add(migration);
     long revision = Math.max(Math.max(filling.revision(), skippedTo), found.scheduled());

@@ -20,6 +20,8 @@ import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StandbyRows;
+import io.kvorum.node.core.replica.Lineage;
+import io.kvorum.node.core.replica.StateOrigin;
 import io.kvorum.node.datadir.DataDirectory;
 import io.kvorum.node.datadir.StateDirectory;
 import io.kvorum.node.datadir.StateHolder;
@@ -89,6 +91,25 @@ final class RestoreTest {
           }
           assertThat(changes(again)).isEqualTo(changes(source.save(backup)));
         });
+  }
+
+  /// Members with different origins would reject each other.
+  @Test
+  void restoresOfOneBackup_haveOneOrigin_thoughEachSaltsTheOperatorsPassword() throws IOException {
+    Path password = Files.writeString(directory.resolve("password"), "secret");
+    Path backup = history.save(directory.resolve("one.db"));
+    var origins = new ArrayList<StateOrigin>();
+    for (String member : List.of("a", "b")) {
+      withRestored(
+          new TestRestore(backup, directory.resolve(member)).password(password),
+          kv -> {
+            try (ReadView view = kv.view()) {
+              origins.add(Lineage.of(view).origin());
+            }
+          });
+    }
+
+    assertThat(origins.getFirst()).isNotEqualTo(StateOrigin.EMPTY).isEqualTo(origins.getLast());
   }
 
   @Test
