@@ -131,7 +131,7 @@ final class ClusterInquiry {
   private boolean isFromStranger(String name, Answer answer) {
     return switch (answer) {
       case Answer.Known(_, DescribedCluster view) ->
-          !isNewCluster(view.clusterId()) && !sharesAUrl(view);
+          !isNewCluster(view.clusterId()) && !sharesAUrl(view) && !awaitsAMember(view);
       case Answer.Bootstrapping(long clusterId, long memberId) ->
           !isNewCluster(clusterId) || memberId != cluster.memberId(name);
       case Answer.Silent _ -> false;
@@ -140,6 +140,12 @@ final class ClusterInquiry {
 
   private boolean isNewCluster(long clusterId) {
     return purpose.equals(new Purpose.NewCluster(clusterId));
+  }
+
+  /// The flags of a joining member may spell every URL differently than its cluster does.
+  private boolean awaitsAMember(DescribedCluster view) {
+    return purpose instanceof Purpose.Join
+        && view.members().stream().anyMatch(member -> member.name().isEmpty());
   }
 
   private boolean sharesAUrl(DescribedCluster view) {

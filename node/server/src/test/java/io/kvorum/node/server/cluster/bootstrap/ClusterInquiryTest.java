@@ -168,6 +168,17 @@ final class ClusterInquiryTest {
   }
 
   @Test
+  void joiningMember_thatSpellsAllUrlsDifferently_doesNotWait() {
+    var unstarted = new NamedMember(1, "", List.of("http://10.0.0.1:2380"), true);
+    var alias =
+        new Answer.Known(
+            URI.create("http://b:2380"),
+            new DescribedCluster(7, List.of(unstarted), List.of(), List.of(), "3.6"));
+
+    assertThat(inquire(new Purpose.Join(), Map.of("b", alias)).known()).containsExactly(alias);
+  }
+
+  @Test
   void secondUrl_isAsked_whenTheFirstLeadsBackToThisMember() throws Exception {
     try (var a = new InitialMember();
         var b = new InitialMember()) {
