@@ -309,7 +309,7 @@ public final class FailureDetector {
               needsOwner(
                   Reason.AMBIGUOUS_CLUSTER,
                   "its volume holds other data than a majority of the members",
-                  "it may have the only copy of some writes, so it is not replaced; if its data is right, restore in place from its claim; otherwise run "
+                  "it may have the only copy of some writes, so it is not replaced; if its data is right, restore in place from its claim; otherwise replace it, which deletes its volume unless spec.storage.whenReplaced is Retain: run "
                       + kubectl("kvorum replace"));
           case 66, 67 -> ofDamage();
           case 68 ->

@@ -21,9 +21,9 @@ public enum ExitCode {
           + " or copied by hand; nothing was changed",
       "keep this data directory and those of the other members, because each may hold the only"
           + " copy of some writes; decide which data is right; if a majority serves that data,"
-          + " remove each other member from the cluster, move its directory aside and add a new"
-          + " member; otherwise move all directories aside and restore every member from the same"
-          + " backup"),
+          + " replace the members that it rejects: remove each from the cluster, move its directory"
+          + " aside and add a new member; otherwise back up the right directory with `ctl"
+          + " save-snapshot`, move all directories aside and restore every member from that file"),
   DAMAGED_LOG(
       66,
       "the write-ahead log is damaged; the message names the file and the offset",
@@ -68,7 +68,8 @@ public enum ExitCode {
             + " remove this member from the cluster and add a new one; otherwise restore every"
             + " member from the same backup";
     static final String AFTER_DAMAGE =
-        REPLACE + "; to read what is left of the last copy, start on it with --ignore-damage";
+        REPLACE
+            + "; if this directory is the last copy, put it back and start with --ignore-damage to read what is left";
   }
 
   private final int code;

@@ -62,8 +62,8 @@ public record Lineage(StateOrigin origin, List<LogEpoch> epochs, long committed)
     }
     if (!origin.equals(theirs.origin)) {
       return Optional.of(
-          "the members %s and %s hold different data: the first began with %s, and the second with %s"
-              .formatted(self, peer, origin, theirs.origin));
+          "the members %s and %s hold different data: %s began with %s, and %s with %s"
+              .formatted(self, peer, self, origin, peer, theirs.origin));
     }
     return differsAt(Math.min(committed, theirs.committed), theirs) || hasTwoLeadersInATerm(theirs)
         ? Optional.of(

@@ -42,7 +42,7 @@ final class LineageTest {
     "a deposed leader,             0 6 a2@2 c3@7,   0 9 a2@2 b4@8,",
     "epochs too old to be listed,  0 5 a2@2,        0 90 y8@70 z9@80,",
     "terms that are not known,     0 9 a0@2 b3@7,   0 20 a0@2 b0@7 c5@15,",
-    "one member restored,          11 1,            0 9 a2@2,           the second with an empty store",
+    "one member restored,          11 1,            0 9 a2@2,           2 with an empty store",
     "different backups,            11 1,            12 1,               a backup at revision 12",
     "formed twice,                 0 9 a2@2,        0 5 b3@2,           gone on separately",
     "old copies have gone on,      0 9 a2@2,        0 7 a2@2 b3@7,      gone on separately",
