@@ -70,7 +70,8 @@ public record ChannelFactory(
     return connect(endpoint, tls, serverName, Addressee.ANYONE);
   }
 
-  /// The same, but its calls go only to an addressee.
+  /// The same, but its calls go only to an addressee. A unix socket is not checked: no stranger
+  /// inherits its path, and gRPC allows no load balancer for it.
   public ManagedChannel connect(
       ClientEndpoint endpoint, @Nullable SslContext tls, String serverName, Addressee addressee) {
     NettyChannelBuilder builder =
@@ -83,7 +84,7 @@ public record ChannelFactory(
     if (tls != null && !serverName.isEmpty()) {
       builder.overrideAuthority(serverName);
     }
-    if (!addressee.equals(Addressee.ANYONE)) {
+    if (!endpoint.isUnix() && !addressee.equals(Addressee.ANYONE)) {
       VerifyingBalancer.install(builder, "pick_first", addressee);
     }
     return build(builder, tls);
