@@ -58,6 +58,9 @@ public final class V2Proxy implements HttpHandler, AutoCloseable {
   /// The memory of a forwarded request: its thread, and the buffers of its connection to a member.
   private static final int FORWARDING_BYTES = 64 << 10;
 
+  /// The status with which a Kvorum member rejects a request for another cluster.
+  private static final int MISDIRECTED = 421;
+
   private static final String OWN_PAGE = "/v2/config/local/proxy";
   private static final int BUFFER_BYTES = 8 << 10;
 
@@ -270,12 +273,15 @@ public final class V2Proxy implements HttpHandler, AutoCloseable {
           copy(response, body.length);
           return;
         }
-        // This cluster has not seen the request, so even a write may go to the next member.
         response.body().close();
         endpoints.failed(url, System.nanoTime());
         var _ = refreshIsDue.offer(true);
         LOG.warn(
             "proxy: {} leads to cluster {}, not to {}; check its DNS record", url, found, meant);
+        // etcd ignores the header. After a restore, each of its members would apply the write.
+        if (response.statusCode() != MISDIRECTED && !isRead(call.method())) {
+          break;
+        }
       }
       reject(502, "httpproxy: unable to get response from any endpoint");
     }
@@ -308,10 +314,13 @@ public final class V2Proxy implements HttpHandler, AutoCloseable {
 
   /// Whether a retry is safe. A write that was sent but not answered may have been applied.
   private static boolean mayRepeat(String method, IOException failure) {
-    return method.equals("GET")
-        || method.equals("HEAD")
+    return isRead(method)
         || failure instanceof ConnectException
         || failure instanceof HttpConnectTimeoutException;
+  }
+
+  private static boolean isRead(String method) {
+    return method.equals("GET") || method.equals("HEAD");
   }
 
   private HttpRequest request(HttpCall call, URI member, byte[] body, String meant)
