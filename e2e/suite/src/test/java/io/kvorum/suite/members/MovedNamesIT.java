@@ -116,6 +116,20 @@ final class MovedNamesIT {
     }
   }
 
+  /// A gRPC proxy does not tell a new connection which cluster is behind it.
+  @Test
+  void backupThroughAProxy_rejectsAnotherCluster() throws IOException {
+    Path archive = Files.createDirectory(directory.resolve("archive"));
+    try (var proxy = new ProxyProcess(directory).start(own.endpoints())) {
+      Program.Result backup =
+          ctl(proxy.endpoint())
+              .with("backup", archive.toString(), "--expect-cluster-id=bad")
+              .run(BOUND);
+      assertThat(backup.errors()).contains("not to bad");
+      assertThat(archive).isEmptyDirectory();
+    }
+  }
+
   @Test
   void v2Proxy_writesNothingToAStranger() throws IOException {
     leadTo(own);

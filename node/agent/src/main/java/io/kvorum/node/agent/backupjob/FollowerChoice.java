@@ -1,6 +1,7 @@
 package io.kvorum.node.agent.backupjob;
 
 import io.grpc.Metadata;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.node.backup.ArchiveException;
@@ -66,16 +67,17 @@ final class FollowerChoice {
         invocation.flags().isSet("command-timeout")
             ? invocation.settings()
             : invocation.settings().withCommandTimeout(CALL_TIMEOUT);
+    long expected = run.flags().expectedClusterId();
     Client client;
     try {
-      client = invocation.open(settings, Addressee.cluster(run.flags().expectedClusterId()));
+      client = invocation.open(settings, Addressee.cluster(expected));
     } catch (ClientFailure e) {
       throw RemoteMember.failure("the store", e.type(), e.text());
     }
     List<Client> members = new ArrayList<>(client.each());
     try {
       RemoteMember chosen =
-          new FollowerChoice(settings.commandTimeout()).among(members, run::progress);
+          new FollowerChoice(settings.commandTimeout()).among(members, expected, run::progress);
       members.remove(chosen.client());
       return chosen;
     } finally {
@@ -83,11 +85,20 @@ final class FollowerChoice {
     }
   }
 
-  private RemoteMember among(List<Client> members, Consumer<String> progress) {
+  /// @param expected the cluster's ID; 0 for any
+  private RemoteMember among(List<Client> members, long expected, Consumer<String> progress) {
     var candidates = new ArrayList<Candidate>();
     for (Client member : members) {
       try {
-        candidates.add(status(member));
+        Candidate candidate = status(member);
+        // The connection to a gRPC proxy or a unix socket is accepted whatever is behind it.
+        if (expected == 0 || candidate.status().getHeader().getClusterId() == expected) {
+          candidates.add(candidate);
+        } else {
+          String why =
+              "it leads to cluster %s, not to %x".formatted(candidate.clusterId(), expected);
+          failures.add(RemoteMember.failure(member, Status.UNAVAILABLE.withDescription(why)));
+        }
       } catch (StatusRuntimeException e) {
         failures.add(RemoteMember.failure(member, e.getStatus()));
       }
