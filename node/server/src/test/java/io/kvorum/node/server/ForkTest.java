@@ -4,6 +4,7 @@ import static io.kvorum.node.server.Calls.get;
 import static io.kvorum.node.server.Calls.putUntilDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.datadir.NamedMember;
 import io.kvorum.node.datadir.StateDirectory;
 import io.kvorum.node.datadir.StopReason;
 import io.kvorum.node.server.config.MemberConfig.BootstrapMode;
@@ -46,6 +47,25 @@ final class ForkTest {
       old.start(new BootstrapMode.Resume(true));
       old.awaitOpen();
       assertThat(get(old, "key")).isEqualTo("old");
+    }
+  }
+
+  /// The first member of a cluster that has grown lists only itself, so it is its own quorum.
+  @Test
+  void firstMemberThatBeginsAgainAlone_stops_andTheOthersGoOn() throws Exception {
+    try (var cluster = LocalCluster.started(directory, 3)) {
+      LocalCluster.Node first = cluster.node(1);
+      putUntilDone(first, "key", "old");
+      first.kill();
+      StateDirectory.delete(directory.resolve("m1"));
+      first.start(
+          new BootstrapMode.NewCluster(
+              List.of(new NamedMember(first.id, "m1", first.peerUrls(), false))));
+
+      Await.until("it stops", LocalCluster.BOUND, () -> first.stopped().isDone());
+      assertThat(first.stopped().getNow(null)).isInstanceOf(StopReason.OtherHistory.class);
+      first.kill();
+      cluster.nodes().subList(1, 3).forEach(other -> putUntilDone(other, "key", "new"));
     }
   }
 

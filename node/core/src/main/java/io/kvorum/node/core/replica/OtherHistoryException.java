@@ -2,9 +2,8 @@ package io.kvorum.node.core.replica;
 
 import java.util.Collection;
 
-/// A majority of the voters holds other data than this member, so it can never have a quorum. It
-/// must stop, or it would go on serving its own data to clients that need none. That does not say
-/// whose data is right.
+/// A majority of its cluster holds other data than this member. It must stop, or it would go on
+/// serving its own data beside theirs. That does not say whose data is right.
 public final class OtherHistoryException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;

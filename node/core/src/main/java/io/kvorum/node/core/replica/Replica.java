@@ -253,9 +253,18 @@ public final class Replica {
 
   /// This member or a peer has found that their lineages conflict.
   ///
-  /// @throws OtherHistoryException if that is so for a majority, and this member has no leader
+  /// @throws OtherHistoryException if that is so for a majority, and this member has no leader; or
+  ///   if it is so for a larger cluster, whose members this one has not removed
   public void conflictsWith(MemberId peer, String conflict) {
-    List<String> withMajority = conflicts.add(peer, conflict, raft.membership(), tick);
+    if (cluster.isRemoved(peer)) {
+      return;
+    }
+    conflicts.add(peer, conflict, tick);
+    List<String> withLargerCluster = conflicts.withLargerCluster(raft.membership());
+    if (!withLargerCluster.isEmpty()) {
+      throw new OtherHistoryException(withLargerCluster);
+    }
+    List<String> withMajority = conflicts.withMajority(raft.membership());
     if (!withMajority.isEmpty() && !raft.isLeader() && !contacts.isConnected(leadership.leader())) {
       throw new OtherHistoryException(withMajority);
     }

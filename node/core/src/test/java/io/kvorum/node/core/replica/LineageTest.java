@@ -75,13 +75,27 @@ final class LineageTest {
   @Test
   void onlyFreshConflictsWithAMajority_stopAMember() {
     var conflicts = new Conflicts(10);
-    assertThat(conflicts.add(TWO, "two", voters(3), 0)).isEmpty();
-    assertThat(conflicts.add(TWO, "two", voters(3), 1)).isEmpty();
-    assertThat(conflicts.add(new MemberId(9), "a learner", voters(3), 2)).isEmpty();
-    assertThat(conflicts.add(new MemberId(8), "a stranger", voters(3), 3)).isEmpty();
-    assertThat(conflicts.add(THREE, "three", voters(3), 12)).isEmpty();
-    assertThat(conflicts.add(TWO, "two", voters(5), 13)).isEmpty();
-    assertThat(conflicts.add(TWO, "two", voters(3), 13)).containsExactly("two", "three");
-    assertThat(new Conflicts(10).add(TWO, "two", voters(2), 0)).isEmpty();
+    conflicts.add(TWO, "two", 0);
+    conflicts.add(TWO, "two", 1);
+    conflicts.add(new MemberId(9), "a learner", 2);
+    conflicts.add(new MemberId(8), "a stranger", 3);
+    assertThat(conflicts.withMajority(voters(2))).isEmpty();
+    assertThat(conflicts.withMajority(voters(3))).isEmpty();
+    conflicts.add(THREE, "three", 12);
+    assertThat(conflicts.withMajority(voters(3))).isEmpty();
+    conflicts.add(TWO, "two", 13);
+    assertThat(conflicts.withMajority(voters(5))).isEmpty();
+    assertThat(conflicts.withMajority(voters(3))).containsExactly("two", "three");
+  }
+
+  @Test
+  void strangers_stopAMember_onlyIfTheyOutnumberItsVoters() {
+    var conflicts = new Conflicts(10);
+    conflicts.add(new MemberId(7), "seven", 0);
+    conflicts.add(new MemberId(9), "a learner", 0);
+    assertThat(conflicts.withLargerCluster(voters(1))).isEmpty();
+    conflicts.add(new MemberId(8), "eight", 0);
+    assertThat(conflicts.withLargerCluster(voters(2))).isEmpty();
+    assertThat(conflicts.withLargerCluster(voters(1))).containsExactly("seven", "eight");
   }
 }
