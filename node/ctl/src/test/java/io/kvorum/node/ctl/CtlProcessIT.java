@@ -3,7 +3,9 @@ package io.kvorum.node.ctl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.EtcdServer;
+import io.kvorum.testkit.LinkProxy;
 import io.kvorum.testkit.Program;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -195,25 +197,25 @@ final class CtlProcessIT {
   }
 
   @Test
-  void watch_goesOnAtTheNextEndpoint(@TempDir Path directory) {
-    // The second server has a history of its own; what counts is that the watch moves there.
-    try (var first = new EtcdServer(directory);
+  void watch_goesOnAtTheNextEndpoint() {
+    // Both endpoints must lead to one cluster, or the watch would not follow.
+    URI second = URI.create("http://" + server.endpoint());
+    try (var first = LinkProxy.to(second.getHost(), second.getPort(), Duration.ZERO, 0);
         Program watch =
             ctl("watch", "moved")
-                .environment("ETCDCTL_ENDPOINTS", first.endpoint() + "," + server.endpoint())
+                .environment(
+                    "ETCDCTL_ENDPOINTS",
+                    second.getHost() + ":" + first.port() + "," + server.endpoint())
                 .start()) {
-      String value = "first";
-      CommandRun.of(
-          List.of("put", "moved", value), "", Map.of("ETCDCTL_ENDPOINTS", first.endpoint()));
       io.kvorum.testkit.Await.until(
           "the watch runs",
           BOUND,
           () -> {
-            CommandRun.of(
-                List.of("put", "moved", value), "", Map.of("ETCDCTL_ENDPOINTS", first.endpoint()));
+            here(List.of("put", "moved", "first"));
             return watch.output().contains("first");
           });
-      first.program().kill();
+      assertThat(first.flows()).isNotEmpty();
+      first.reject();
       io.kvorum.testkit.Await.until(
           "the watch goes on",
           BOUND,
