@@ -69,9 +69,9 @@ final class ForkTest {
     }
   }
 
-  /// The forced member has removed the others, but only in its own history.
+  /// Both sides have a quorum. The removal is of another history, so it is not recorded.
   @Test
-  void forcedMember_doesNotStopAMajorityThatHasGoneOn() throws Exception {
+  void formerMajorityOfAForcedMember_stops_andKeepsItsData() throws Exception {
     try (var cluster = LocalCluster.started(directory, 3)) {
       LocalCluster.Node forced = cluster.node(3);
       List<LocalCluster.Node> others = cluster.nodes().subList(0, 2);
@@ -89,14 +89,16 @@ final class ForkTest {
         other.resume();
       }
       for (LocalCluster.Node other : others) {
-        Await.until(
-            "it stops or serves",
-            LocalCluster.BOUND,
-            () -> other.stopped().isDone() || !other.services().isEmpty());
-        assertThat(other.stopped()).isNotDone();
-        putUntilDone(other, "more", "majority");
+        Await.until("it stops", LocalCluster.BOUND, () -> other.stopped().isDone());
+        assertThat(other.stopped().getNow(null)).isInstanceOf(StopReason.OtherHistory.class);
       }
       assertThat(get(forced, "key")).isEqualTo("forced");
+
+      cluster.nodes().forEach(LocalCluster.Node::kill);
+      others.forEach(LocalCluster.Node::resume);
+      others.forEach(LocalCluster.Node::awaitOpen);
+      putUntilDone(others.getFirst(), "more", "majority");
+      assertThat(get(others.getFirst(), "key")).isEqualTo("majority");
     }
   }
 }

@@ -417,6 +417,15 @@ public final class Replica {
     }
   }
 
+  /// A peer reports that its history has removed this member and has a leader, as after
+  /// `--force-new-cluster`. If this member went on, the cluster would serve two histories.
+  ///
+  /// @throws OtherHistoryException always
+  public void superseded(String conflict) {
+    throw new OtherHistoryException(
+        List.of(conflict, "the other history has removed this member, and serves without it"));
+  }
+
   /// A peer reports that this member was removed. This member may never learn that the entry is
   /// committed, so a caller who asked for the removal is answered now.
   public void removalReported() {

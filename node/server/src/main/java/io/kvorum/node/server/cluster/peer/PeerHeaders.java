@@ -51,6 +51,8 @@ final class PeerHeaders {
     CLUSTER,
     RECEIVER,
     HISTORY,
+    /// Another history has removed the sender, and has a leader.
+    SUPERSEDED,
     REMOVED;
 
     private String text() {

@@ -15,6 +15,7 @@ import io.kvorum.node.server.cluster.peer.PeerHeaders.Rejection;
 import io.kvorum.node.server.cluster.peer.PeerHeaders.Sender;
 import io.kvorum.node.transport.logging.RateLimitedLog;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +34,7 @@ final class PeerInterceptor implements ServerInterceptor {
   private final Predicate<MemberId> removed;
   private final Predicate<MemberId> known;
   private final Function<Sender, Optional<String>> conflict;
+  private final BooleanSupplier hasLeader;
   private final RateLimitedLog rejections =
       new RateLimitedLog(LoggerFactory.getLogger(PeerInterceptor.class));
   private final RateLimitedLog unreadable =
@@ -46,12 +48,14 @@ final class PeerInterceptor implements ServerInterceptor {
       MemberId self,
       Predicate<MemberId> removed,
       Predicate<MemberId> known,
-      Function<Sender, Optional<String>> conflict) {
+      Function<Sender, Optional<String>> conflict,
+      BooleanSupplier hasLeader) {
     this.clusterId = clusterId;
     this.self = self;
     this.removed = removed;
     this.known = known;
     this.conflict = conflict;
+    this.hasLeader = hasLeader;
   }
 
   @Override
@@ -75,11 +79,15 @@ final class PeerInterceptor implements ServerInterceptor {
               new Metadata());
     }
     Rejection rejection = rejection(sender);
-    // A removal in another history must not stop the sender for good.
+    // A removal in another history stops the sender only if both could serve, and never for good.
     if (rejection == null || rejection == Rejection.REMOVED) {
       Optional<String> found = conflict.apply(sender);
       if (found.isPresent()) {
-        return rejected(call, otherHistory(found.get()), PeerHeaders.rejection(Rejection.HISTORY));
+        boolean supersedes = rejection == Rejection.REMOVED && hasLeader.getAsBoolean();
+        return rejected(
+            call,
+            otherHistory(found.get()),
+            PeerHeaders.rejection(supersedes ? Rejection.SUPERSEDED : Rejection.HISTORY));
       }
     }
     if (rejection != null) {
@@ -159,7 +167,7 @@ final class PeerInterceptor implements ServerInterceptor {
       case RECEIVER ->
           "the sender expects member %s at this address, but the receiver is member %s"
               .formatted(sender.to(), self);
-      case HISTORY -> "the sender holds different data";
+      case HISTORY, SUPERSEDED -> "the sender holds different data";
       case REMOVED -> "the sender was removed from the cluster";
     };
   }

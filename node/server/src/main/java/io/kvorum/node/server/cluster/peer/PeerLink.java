@@ -67,6 +67,9 @@ final class PeerLink {
     /// The peer reports that its lineage and this member's conflict.
     void conflictReportedBy(MemberId peer, String conflict);
 
+    /// The peer reports that its history has removed this member, and serves without it.
+    void superseded(String conflict);
+
     void sent(MemberId peer, long bytes);
 
     void dropped(MemberId peer, int envelopes);
@@ -214,6 +217,10 @@ final class PeerLink {
     public void rejected(PeerAddress address, Rejection rejection, Status status) {
       if (rejection == Rejection.REMOVED) {
         owner.removalReportedBy(peer);
+        return;
+      }
+      if (rejection == Rejection.SUPERSEDED) {
+        owner.superseded(String.valueOf(status.getDescription()));
         return;
       }
       if (rejection == Rejection.HISTORY) {

@@ -130,7 +130,8 @@ public final class PeerNetwork {
             self,
             id -> raft.cluster().isRemoved(id),
             transport::admits,
-            transport::conflictWith);
+            transport::conflictWith,
+            () -> raft.leaderId() != 0);
     port.serve(ServerInterceptors.intercept(RequestDecoding.of(peers.bindService()), gate));
   }
 

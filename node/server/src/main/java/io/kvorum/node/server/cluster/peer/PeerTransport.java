@@ -297,6 +297,11 @@ public final class PeerTransport implements PeerSender {
     }
 
     @Override
+    public void superseded(String conflict) {
+      raftStage.postLocally(replica -> replica.superseded(conflict));
+    }
+
+    @Override
     public void sent(MemberId peer, long bytes) {
       counters.peer(peer.value()).bytesSent.add(bytes);
     }

@@ -113,7 +113,7 @@ final class PeerCertificatesIT {
             ServerInterceptors.intercept(
                 service,
                 new PeerInterceptor(
-                    1, new MemberId(1), _ -> false, _ -> true, _ -> Optional.empty())))
+                    1, new MemberId(1), _ -> false, _ -> true, _ -> Optional.empty(), () -> true)))
         .build()
         .start();
   }

@@ -94,6 +94,9 @@ final class PeerLinkTest {
     public void removalReportedBy(MemberId peer) {}
 
     @Override
+    public void superseded(String conflict) {}
+
+    @Override
     public void sent(MemberId peer, long bytes) {}
 
     @Override
