@@ -76,6 +76,12 @@ spec:
                       A copy that a backup tool has restored is ignored, because its
                       volume has a new UID too.
                     type: string
+                  otherData:
+                    description: True if the member has exited because its volume
+                      holds other data than the majority's, and has not been healthy
+                      since. The operator then deletes the volume only if a StoreOperation
+                      replaces the member.
+                    type: boolean
                   outageSeenTime:
                     description: Last time the operator saw the member down. It is
                       updated once a minute.

@@ -58,5 +58,8 @@ public record StoreMemberSpec(
           @Nullable Instant outageSeenTime,
       @JsonPropertyDescription("True if the member was waiting for a cordoned node at that time.")
           @Nullable Boolean drained,
+      @JsonPropertyDescription(
+              "True if the member has exited because its volume holds other data than the majority's, and has not been healthy since. The operator then deletes the volume only if a StoreOperation replaces the member.")
+          @Nullable Boolean otherData,
       @JsonPropertyDescription("Why the member is in this phase.") @Nullable String message) {}
 }

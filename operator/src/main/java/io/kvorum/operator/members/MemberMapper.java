@@ -28,7 +28,8 @@ public final class MemberMapper {
                 since,
                 Objects.requireNonNullElse(learned.outageSeenTime(), since),
                 Boolean.TRUE.equals(learned.drained())),
-        Objects.requireNonNullElse(learned.message(), ""));
+        Objects.requireNonNullElse(learned.message(), ""),
+        Boolean.TRUE.equals(learned.otherData()));
   }
 
   /// The StoreMember's spec with this record.
@@ -50,6 +51,7 @@ public final class MemberMapper {
             outage == null ? null : outage.since(),
             outage == null ? null : outage.seen(),
             outage == null ? null : outage.drained(),
+            record.otherData() ? true : null,
             record.reason().isEmpty() ? null : record.reason()));
   }
 }

@@ -62,7 +62,8 @@ public final class RecordRules {
   }
 
   public static Stream<Step> remember(Situation s, ObservedMember member) {
-    StoreMemberRecord learned = learned(s, member);
+    StoreMemberRecord learned =
+        learned(s, member).withOtherData(DataSafety.holdsOtherData(s, member));
     return learned.equals(member.record())
         ? Stream.empty()
         : Stream.of(
@@ -237,6 +238,11 @@ public final class RecordRules {
           ? "it is now " + learned.phase().text()
           : "it is now " + learned.phase().text() + ": " + learned.reason();
     }
+    if (old.otherData() != learned.otherData()) {
+      return learned.otherData()
+          ? "recording that its volume holds other data"
+          : "its volume holds the data of the majority again";
+    }
     if (old.memberId() == null && learned.memberId() != null) {
       return "recording its member ID";
     }
@@ -261,7 +267,7 @@ public final class RecordRules {
   /// Marks volumes as this store's, once their members have followed the same leader as a quorum.
   public static Stream<Step> confirmVolumes(Situation s) {
     return s.listedMembers().stream()
-        .filter(listed -> followsQuorum(s, listed))
+        .filter(s::followsQuorum)
         .flatMap(listed -> Stream.ofNullable(listed.member()))
         .filter(DataSafety::hasData)
         .flatMap(member -> confirmVolume(s, member).stream());
@@ -274,19 +280,6 @@ public final class RecordRules {
             new Step.ConfirmVolume(
                 member.name(), volume.uid(), member.uid(), "its volume holds this store"))
         : Optional.empty();
-  }
-
-  /// Whether the member has the same leader as a quorum. A healthy one may lead a newer store.
-  private static boolean followsQuorum(Situation s, ListedMember listed) {
-    return listed.healthy()
-        && listed.health() instanceof MemberHealth.Up own
-        && s.voters().stream()
-                .filter(voter ->
-                    voter.healthy()
-                        && voter.health() instanceof MemberHealth.Up up
-                        && up.leaderId().equals(own.leaderId()))
-                .count()
-            >= Situation.quorum(s.voters().size());
   }
 
   /// Cleans up removed members, members that never joined, and Pods without a StoreMember.

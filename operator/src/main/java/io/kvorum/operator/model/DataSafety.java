@@ -10,6 +10,8 @@ import java.util.stream.Stream;
 /// `objection`. It is allowed only while a quorum of other members is known to have the data.
 public final class DataSafety {
 
+  private static final int EXIT_OTHER_DATA = 65;
+
   private DataSafety() {}
 
   /// Why the step is unsafe. Empty if it deletes no copy of the data, or if enough other copies
@@ -92,11 +94,15 @@ public final class DataSafety {
   /// Whether the volume of an unlisted member may hold writes that the store lacks. The member list
   /// does not tell, because it may be that of another store, or of an old copy of this one. So the
   /// operator must have removed the member itself, or have created a volume that never joined. A
-  /// volume that it found may have failed because of what it holds.
+  /// volume that it found may have failed because of what it holds. One that is known to hold other
+  /// data is given up only by a person.
   public static boolean mayHoldOtherWrites(Situation s, ObservedMember member) {
     if (!(member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume))
         || volume.terminating()) {
       return false;
+    }
+    if (holdsOtherData(s, member) && !s.isAskedToReplace(member.name())) {
+      return true;
     }
     String recorded = member.record().volumeUid();
     if (recorded != null && !recorded.equals(volume.uid())) {
@@ -107,6 +113,21 @@ public final class DataSafety {
     }
     return !s.operationIs(ChangeType.REMOVE_MEMBER, member.name())
         && (volume.found() || !s.wasReplaced(member.name()));
+  }
+
+  /// Whether the member has exited because its volume holds other data than the majority's, and has
+  /// not followed the leader of a quorum since. The exit code goes with the Pod, so it is recorded.
+  public static boolean holdsOtherData(Situation s, ObservedMember member) {
+    boolean hasExited =
+        !s.desired().runsEtcd()
+            && !member.isReady()
+            && member.pod() instanceof PodState.Present pod
+            && pod.exitCode().orElse(0) == EXIT_OTHER_DATA;
+    if (!hasExited && !member.record().otherData()) {
+      return false;
+    }
+    ListedMember listed = s.listingOf(member);
+    return listed == null || !s.followsQuorum(listed);
   }
 
   /// Whether an unrelated claim has the member's name.

@@ -58,6 +58,13 @@ public final class FailureDetector {
           Remedy.NONE,
           "it returns after " + kubectl("kvorum resume"));
     }
+    if (DataSafety.holdsOtherData(s, member) && dataGone(member).isEmpty()) {
+      return needsOwner(
+          Reason.AMBIGUOUS_CLUSTER,
+          "its volume holds other data than a majority of the members",
+          "it may have the only copy of some writes, so it is not replaced; if its data is right, restore in place from its claim; otherwise replace it, which deletes its volume unless spec.storage.retention.whenReplaced is Retain: run "
+              + kubectl("kvorum replace"));
+    }
     return switch (member.health()) {
       case MemberHealth.WrongCluster(var id) when runs() ->
           lost(Reason.CLUSTER_ID_MISMATCH, "it reports a different cluster ID: " + id);
@@ -305,12 +312,6 @@ public final class FailureDetector {
                   Reason.INVALID_SPEC,
                   "it does not know one of its flags",
                   "fix spec.config or spec.version");
-          case 65 ->
-              needsOwner(
-                  Reason.AMBIGUOUS_CLUSTER,
-                  "its volume holds other data than a majority of the members",
-                  "it may have the only copy of some writes, so it is not replaced; if its data is right, restore in place from its claim; otherwise replace it, which deletes its volume unless spec.storage.whenReplaced is Retain: run "
-                      + kubectl("kvorum replace"));
           case 66, 67 -> ofDamage();
           case 68 ->
               needsOwner(

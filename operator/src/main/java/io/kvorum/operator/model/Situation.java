@@ -253,6 +253,19 @@ public final class Situation {
     return healthyVoters() >= quorum(voters().size());
   }
 
+  /// Whether the member has the same leader as a quorum. A healthy one may lead a newer store.
+  public boolean followsQuorum(ListedMember listed) {
+    return listed.healthy()
+        && listed.health() instanceof MemberHealth.Up own
+        && voters().stream()
+                .filter(voter ->
+                    voter.healthy()
+                        && voter.health() instanceof MemberHealth.Up up
+                        && up.leaderId().equals(own.leaderId()))
+                .count()
+            >= quorum(voters().size());
+  }
+
   public static int quorum(int voters) {
     return voters / 2 + 1;
   }
@@ -543,8 +556,13 @@ public final class Situation {
     ClusterRecord.Replacement last = clusterRecord().lastReplacement();
     return (last != null && last.member().equals(name))
         || isBeingReplaced(name)
-        || observed.requests().stream()
-            .anyMatch(r -> r.type() == OperationType.REPLACE_MEMBER && r.member().equals(name));
+        || isAskedToReplace(name);
+  }
+
+  /// Whether an unfinished StoreOperation asks to replace the member, which may have left already.
+  boolean isAskedToReplace(String name) {
+    return observed.requests().stream()
+        .anyMatch(r -> r.type() == OperationType.REPLACE_MEMBER && r.member().equals(name));
   }
 
   /// Whether the running operation replaces this voter because it was degraded.

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// Invariant: `memberId` and `volumeUid` never change once set. A member list without that ID means
 /// that the member was removed, and a different volume means that its data is gone. `peerUrl` is
 /// the last value from the member list, for use while no member responds. `node` is where it last
-/// ran, or empty.
+/// ran, or empty. `otherData` is the last result of [DataSafety#holdsOtherData].
 public record StoreMemberRecord(
     MemberPhase phase,
     String peerUrl,
@@ -19,7 +19,23 @@ public record StoreMemberRecord(
     @Nullable String volumeUid,
     String node,
     @Nullable Outage outage,
-    String reason) {
+    String reason,
+    boolean otherData) {
+
+  public StoreMemberRecord(
+      MemberPhase phase,
+      String peerUrl,
+      @Nullable String memberId,
+      @Nullable String volumeUid,
+      String node,
+      @Nullable Outage outage,
+      String reason) {
+    this(phase, peerUrl, memberId, volumeUid, node, outage, reason, false);
+  }
+
+  public StoreMemberRecord withOtherData(boolean holds) {
+    return new StoreMemberRecord(phase, peerUrl, memberId, volumeUid, node, outage, reason, holds);
+  }
 
   public static StoreMemberRecord announced(String peerUrl) {
     return new StoreMemberRecord(MemberPhase.JOINING, peerUrl, null, null, "", null, "");

@@ -460,7 +460,8 @@ final class ObserverTest {
 
   @Test
   void whatARestoredStoreMemberHadLearned_isIgnored() {
-    var learned = new StoreMemberRecord(MemberPhase.VOTER, "http://a", "id", "claim", "", null, "");
+    var learned =
+        new StoreMemberRecord(MemberPhase.VOTER, "http://a", "id", "claim", "", null, "", true);
     StoreMember record = recordOf(Demo.UID);
     record.getMetadata().setUid("first");
     record.setSpec(MemberMapper.spec(record, learned));

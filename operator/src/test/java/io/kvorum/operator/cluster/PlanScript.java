@@ -325,7 +325,7 @@ final class PlanScript {
               naming.serial(name).orElseThrow(),
               line.containsKey("seed"),
               ago(line.getOrDefault("age", "60m")),
-              record(line, learner),
+              record(line, learner).withOtherData(line.containsKey("otherData")),
               pod(line),
               volume(line),
               health));
