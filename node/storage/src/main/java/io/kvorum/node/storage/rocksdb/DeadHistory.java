@@ -71,7 +71,7 @@ final class DeadHistory implements AutoCloseable {
     RocksDB db = store.db();
     ColumnFamilyHandle history = store.family(Space.HISTORY);
     try (var waiting = new FlushOptions().setAllowWriteStall(true)) {
-      db.flush(waiting, store.families());
+      store.flush(waiting);
     }
     long stored =
         db.getPropertiesOfAllTables(history).values().stream()

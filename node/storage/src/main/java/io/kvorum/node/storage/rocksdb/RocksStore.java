@@ -264,8 +264,7 @@ public final class RocksStore implements KvStore {
   private static boolean mayPass(RocksDBException e) {
     Status status = e.getStatus();
     return status != null
-        && (status.getSubCode() == Status.SubCode.NoSpace
-            || status.getCode() == Status.Code.TryAgain);
+        && (StoreFailure.isNoSpace(status) || status.getCode() == Status.Code.TryAgain);
   }
 
   @Override
@@ -308,9 +307,9 @@ public final class RocksStore implements KvStore {
     users.enter();
     try (var how = new FlushOptions().setWaitForFlush(wait).setAllowWriteStall(false)) {
       if (wait) {
-        awaitingRoom(() -> db.flush(how, families));
+        awaitingRoom(() -> flush(how));
       } else {
-        db.flush(how, families);
+        flush(how);
       }
     } catch (RocksDBException e) {
       // A flush that nobody waits for is only an attempt to gain space.
@@ -319,6 +318,26 @@ public final class RocksStore implements KvStore {
       }
     } finally {
       users.leave();
+    }
+  }
+
+  void flush(FlushOptions how) throws RocksDBException {
+    checkNotStopped();
+    db.flush(how, families);
+  }
+
+  /// Throws the error for which RocksDB has stopped writes, if there is one. Call it before
+  /// anything that asks for a flush.
+  ///
+  /// A stopped RocksDB still queues such a request, and takes a second to drop it. It recovers only
+  /// when the queue is empty, so repeated requests would keep it stopped on a disk that has room.
+  private void checkNotStopped() throws RocksDBException {
+    try (var nothing = new WriteBatch()) {
+      db.write(withoutStall, nothing);
+    } catch (RocksDBException e) {
+      if (!isIncomplete(e)) {
+        throw e;
+      }
     }
   }
 
@@ -414,6 +433,7 @@ public final class RocksStore implements KvStore {
   public void checkpoint(Path directory) {
     users.enter();
     try (Checkpoint checkpoint = Checkpoint.create(db)) {
+      checkNotStopped();
       checkpoint.createCheckpoint(directory.toString());
     } catch (RocksDBException e) {
       throw failedUnlessFull("make a checkpoint in " + directory, e);
@@ -492,10 +512,6 @@ public final class RocksStore implements KvStore {
 
   RocksDB db() {
     return db;
-  }
-
-  List<ColumnFamilyHandle> families() {
-    return families;
   }
 
   ReferenceCount users() {

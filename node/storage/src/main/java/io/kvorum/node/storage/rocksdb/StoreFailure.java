@@ -46,11 +46,18 @@ public final class StoreFailure extends RuntimeException {
     return kind;
   }
 
+  /// Whether a write found no room, or a compaction was refused because it might find none. The
+  /// refusal is the only code that RocksDB's Java API reports as `Undefined`.
+  static boolean isNoSpace(Status status) {
+    return status.getSubCode() == Status.SubCode.NoSpace
+        || status.getCode() == Status.Code.Undefined;
+  }
+
   private static Kind kind(@Nullable Status status) {
     if (status == null || status.getCode() == null) {
       return Kind.FAILED_DISK;
     }
-    if (status.getSubCode() == Status.SubCode.NoSpace) {
+    if (isNoSpace(status)) {
       return Kind.NO_SPACE;
     }
     return switch (status.getCode()) {
