@@ -17,8 +17,8 @@ public enum ExitCode {
       Remedy.REPLACE),
   OTHER_HISTORY(
       65,
-      "a majority of the members holds other data, because a data directory was restored, emptied"
-          + " or copied by hand; nothing was changed",
+      "other members hold other data, because a data directory was restored, emptied, copied or"
+          + " forced into a new cluster by hand; nothing was changed",
       "keep this data directory and those of the other members, because each may hold the only"
           + " copy of some writes; decide which data is right; if a majority serves that data,"
           + " replace the members that it rejects: remove each from the cluster, move its directory"

@@ -4,7 +4,6 @@ import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
 import java.util.List;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 
 /// The peers whose [Lineage] has lately been found in conflict with this member's. Nothing of it is
 /// stored: a peer that gets the right data directory fits again.
@@ -24,24 +23,22 @@ final class Conflicts {
     found.values().removeIf(each -> tick - each.tick() > lifetimeTicks);
   }
 
-  /// The conflicts with voters if those are a majority, and otherwise none.
-  List<String> withMajority(Membership members) {
-    return atLeast(members.quorum(), members.voters()::contains);
-  }
-
-  /// The conflicts with strangers if those outnumber the voters, and otherwise none. They count
-  /// this member as one of theirs, so its directory is from before their cluster grew.
-  List<String> withLargerCluster(Membership members) {
-    return atLeast(members.voters().size() + 1, peer -> !members.contains(peer));
-  }
-
-  /// One peer is never enough.
-  private List<String> atLeast(int peers, Predicate<MemberId> counts) {
-    List<String> conflicts =
+  /// The conflicts if the other side is larger, and otherwise none. This side is the voters without
+  /// a conflict. The other side also has the strangers: they count this member as one of theirs, so
+  /// its directory is from before their cluster grew. One peer is never enough.
+  List<String> withLargerSide(Membership members) {
+    long ownSide = members.voters().stream().filter(voter -> !found.containsKey(voter)).count();
+    List<String> otherSide =
         found.entrySet().stream()
-            .filter(each -> counts.test(each.getKey()))
+            .filter(each ->
+                members.voters().contains(each.getKey()) || !members.contains(each.getKey()))
             .map(each -> each.getValue().conflict())
             .toList();
-    return conflicts.size() >= Math.max(2, peers) ? conflicts : List.of();
+    return otherSide.size() > Math.max(1, ownSide) ? otherSide : List.of();
+  }
+
+  /// Whether the other side has members of its own, so that both sides may have a quorum.
+  boolean includesStranger(Membership members) {
+    return !found.keySet().stream().allMatch(members::contains);
   }
 }

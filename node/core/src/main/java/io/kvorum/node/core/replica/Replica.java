@@ -253,20 +253,18 @@ public final class Replica {
 
   /// This member or a peer has found that their lineages conflict.
   ///
-  /// @throws OtherHistoryException if that is so for a majority, and this member has no leader; or
-  ///   if it is so for a larger cluster, whose members this one has not removed
+  /// @throws OtherHistoryException if the other side is larger, and this member either has no
+  ///   leader or may not have the only one. Members that it has removed do not count
   public void conflictsWith(MemberId peer, String conflict) {
     if (cluster.isRemoved(peer)) {
       return;
     }
     conflicts.add(peer, conflict, tick);
-    List<String> withLargerCluster = conflicts.withLargerCluster(raft.membership());
-    if (!withLargerCluster.isEmpty()) {
-      throw new OtherHistoryException(withLargerCluster);
-    }
-    List<String> withMajority = conflicts.withMajority(raft.membership());
-    if (!withMajority.isEmpty() && !raft.isLeader() && !contacts.isConnected(leadership.leader())) {
-      throw new OtherHistoryException(withMajority);
+    List<String> withLargerSide = conflicts.withLargerSide(raft.membership());
+    boolean hasLeader = raft.isLeader() || contacts.isConnected(leadership.leader());
+    if (!withLargerSide.isEmpty()
+        && (!hasLeader || conflicts.includesStranger(raft.membership()))) {
+      throw OtherHistoryException.outnumbered(withLargerSide);
     }
   }
 
@@ -421,9 +419,8 @@ public final class Replica {
   /// `--force-new-cluster`. If this member went on, the cluster would serve two histories.
   ///
   /// @throws OtherHistoryException always
-  public void superseded(String conflict) {
-    throw new OtherHistoryException(
-        List.of(conflict, "the other history has removed this member, and serves without it"));
+  public void superseded(MemberId peer, String conflict) {
+    throw OtherHistoryException.supersededBy(peer, conflict);
   }
 
   /// A peer reports that this member was removed. This member may never learn that the entry is

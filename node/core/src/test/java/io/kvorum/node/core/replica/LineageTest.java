@@ -78,24 +78,33 @@ final class LineageTest {
     conflicts.add(TWO, "two", 0);
     conflicts.add(TWO, "two", 1);
     conflicts.add(new MemberId(9), "a learner", 2);
-    conflicts.add(new MemberId(8), "a stranger", 3);
-    assertThat(conflicts.withMajority(voters(2))).isEmpty();
-    assertThat(conflicts.withMajority(voters(3))).isEmpty();
+    assertThat(conflicts.withLargerSide(voters(2))).isEmpty();
+    assertThat(conflicts.withLargerSide(voters(3))).isEmpty();
     conflicts.add(THREE, "three", 12);
-    assertThat(conflicts.withMajority(voters(3))).isEmpty();
+    assertThat(conflicts.withLargerSide(voters(3))).isEmpty();
     conflicts.add(TWO, "two", 13);
-    assertThat(conflicts.withMajority(voters(5))).isEmpty();
-    assertThat(conflicts.withMajority(voters(3))).containsExactly("two", "three");
+    assertThat(conflicts.withLargerSide(voters(5))).isEmpty();
+    assertThat(conflicts.withLargerSide(voters(3))).containsExactly("two", "three");
+    assertThat(conflicts.includesStranger(voters(3))).isFalse();
   }
 
+  /// A cluster has grown, and some of its first members begin again with their first flags.
   @Test
-  void strangers_stopAMember_onlyIfTheyOutnumberItsVoters() {
-    var conflicts = new Conflicts(10);
-    conflicts.add(new MemberId(7), "seven", 0);
-    conflicts.add(new MemberId(9), "a learner", 0);
-    assertThat(conflicts.withLargerCluster(voters(1))).isEmpty();
-    conflicts.add(new MemberId(8), "eight", 0);
-    assertThat(conflicts.withLargerCluster(voters(2))).isEmpty();
-    assertThat(conflicts.withLargerCluster(voters(1))).containsExactly("seven", "eight");
+  void ofTwoSidesThatEachHaveAQuorum_onlyTheSmallerStops() {
+    for (int size = 3; size <= 7; size++) {
+      for (int listed = 1; listed < size; listed++) {
+        for (int again = listed / 2 + 1; again <= listed && size - again > size / 2; again++) {
+          var atFirst = new Conflicts(10);
+          var atLast = new Conflicts(10);
+          for (int member = 1; member <= size; member++) {
+            (member > again ? atFirst : atLast).add(new MemberId(member), "conflict", 0);
+          }
+          String mix = "%d of %d listed, in a cluster of %d".formatted(again, listed, size);
+          assertThat(atFirst.withLargerSide(voters(listed))).as(mix).isNotEmpty();
+          assertThat(atFirst.includesStranger(voters(listed))).as(mix).isTrue();
+          assertThat(atLast.withLargerSide(voters(size))).as(mix).isEmpty();
+        }
+      }
+    }
   }
 }

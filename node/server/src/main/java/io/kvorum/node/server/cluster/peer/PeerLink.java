@@ -68,7 +68,7 @@ final class PeerLink {
     void conflictReportedBy(MemberId peer, String conflict);
 
     /// The peer reports that its history has removed this member, and serves without it.
-    void superseded(String conflict);
+    void superseded(MemberId peer, String conflict);
 
     void sent(MemberId peer, long bytes);
 
@@ -220,7 +220,7 @@ final class PeerLink {
         return;
       }
       if (rejection == Rejection.SUPERSEDED) {
-        owner.superseded(String.valueOf(status.getDescription()));
+        owner.superseded(peer, String.valueOf(status.getDescription()));
         return;
       }
       if (rejection == Rejection.HISTORY) {

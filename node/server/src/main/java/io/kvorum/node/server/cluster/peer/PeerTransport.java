@@ -297,8 +297,8 @@ public final class PeerTransport implements PeerSender {
     }
 
     @Override
-    public void superseded(String conflict) {
-      raftStage.postLocally(replica -> replica.superseded(conflict));
+    public void superseded(MemberId peer, String conflict) {
+      raftStage.postLocally(replica -> replica.superseded(peer, conflict));
     }
 
     @Override

@@ -94,7 +94,7 @@ final class PeerLinkTest {
     public void removalReportedBy(MemberId peer) {}
 
     @Override
-    public void superseded(String conflict) {}
+    public void superseded(MemberId peer, String conflict) {}
 
     @Override
     public void sent(MemberId peer, long bytes) {}
