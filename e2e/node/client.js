@@ -12,9 +12,9 @@ class Client {
     console.log([this.id, kind, String(text).replace(/\s+/g, ' ')].join('\t'));
   }
 
-  connect(endpoints, ca, cert, key, username, password, timeoutSeconds) {
+  connect(endpoint, ca, cert, key, username, password, timeoutSeconds) {
     this.etcd = new Etcd3({
-      hosts: endpoints.split(',').map((endpoint) => `https://${endpoint}`),
+      hosts: `https://${endpoint}`,
       credentials: { rootCertificate: readFileSync(ca), certChain: readFileSync(cert), privateKey: readFileSync(key) },
       auth: { username, password },
       defaultCallOptions: (call) => (call.isStream ? {} : { deadline: Date.now() + 1000 * timeoutSeconds }),

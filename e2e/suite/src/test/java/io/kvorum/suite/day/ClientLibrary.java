@@ -55,6 +55,7 @@ public interface ClientLibrary {
         closer.register(
             new LibraryProcess("python-etcd3", /* takesList= */ false, "pyclient", "etcd3")),
         closer.register(new LibraryProcess("aetcd", /* takesList= */ false, "pyclient", "aetcd")),
-        closer.register(new LibraryProcess("node-etcd3", /* takesList= */ true, "nodeclient")));
+        // With a list it can deadlock on etcd: see the limits in ordinary-day.md.
+        closer.register(new LibraryProcess("node-etcd3", /* takesList= */ false, "nodeclient")));
   }
 }
