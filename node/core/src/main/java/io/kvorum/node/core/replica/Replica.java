@@ -418,9 +418,11 @@ public final class Replica {
   /// A peer reports that its history has removed this member and has a leader, as after
   /// `--force-new-cluster`. If this member went on, the cluster would serve two histories.
   ///
-  /// @throws OtherHistoryException always
+  /// @throws OtherHistoryException unless this member has stopped already
   public void superseded(MemberId peer, String conflict) {
-    throw OtherHistoryException.supersededBy(peer, conflict);
+    if (!stopped) {
+      throw OtherHistoryException.supersededBy(peer, conflict);
+    }
   }
 
   /// A peer reports that this member was removed. This member may never learn that the entry is
