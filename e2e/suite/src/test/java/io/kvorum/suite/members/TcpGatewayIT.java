@@ -166,13 +166,14 @@ final class TcpGatewayIT {
       for (Socket client : clients) {
         client.close();
       }
-      for (Socket member : accepted) {
-        member.close();
-      }
       Await.until(
           "it passes connections on again",
           BOUND,
           () -> {
+            // Queued clients arrive later, and each holds two files until its member closes too.
+            for (Socket member : accepted) {
+              member.close();
+            }
             greeting().close();
             return true;
           });
@@ -182,14 +183,14 @@ final class TcpGatewayIT {
   }
 
   private static void acceptAll(ServerSocket server, List<Socket> accepted) {
-    try {
-      while (true) {
+    while (!server.isClosed()) {
+      try {
         Socket connection = server.accept();
         accepted.add(connection);
         connection.getOutputStream().write('!');
+      } catch (IOException closed) {
+        // The test has closed this connection, or the server.
       }
-    } catch (IOException closed) {
-      return;
     }
   }
 
