@@ -382,6 +382,7 @@ final class LiveMigrationIT {
   }
 
   @Test
+  @Tag("nightly")
   void standby_startsOverAfterACompaction_andIsPromotedWithoutItsSource() throws Exception {
     Program.needs("etcd");
     long last;
