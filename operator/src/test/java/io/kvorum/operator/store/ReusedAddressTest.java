@@ -67,7 +67,14 @@ final class ReusedAddressTest {
       Await.until("the member answers", BOUND, () -> addLearner(stores).isEmpty());
       servers.getFirst().shutdownNow().awaitTermination();
       received.clear();
-      start(cluster, member, host);
+      // The JDK closes a listener only at its selector's next turn, which may come after that.
+      Await.until(
+          "the next server has the address",
+          BOUND,
+          () -> {
+            start(cluster, member, host);
+            return true;
+          });
 
       Await.until(
           "the operator meets the new server",
