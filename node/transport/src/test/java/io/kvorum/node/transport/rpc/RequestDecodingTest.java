@@ -6,6 +6,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
 import io.grpc.BindableService;
+import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import io.kvorum.node.proto.peer.Entry;
 import io.kvorum.node.proto.peer.MessageBatch;
@@ -14,6 +16,7 @@ import io.kvorum.node.proto.peer.RenewLeaseRequest;
 import io.kvorum.node.proto.standby.StandbyGrpc;
 import io.kvorum.node.proto.standby.UpdateStandbyRequest;
 import java.util.Collections;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,6 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// The batches of members and of a standby's agent are measured before they are parsed.
 final class RequestDecodingTest {
   private static final BindableService PEER = new PeerGrpc.PeerImplBase() {};
+  private static final BindableService KV = new KVGrpc.KVImplBase() {};
   private static final BindableService STANDBY = new StandbyGrpc.StandbyImplBase() {};
 
   @ParameterizedTest
@@ -61,15 +65,53 @@ final class RequestDecodingTest {
     assertThat(parse(PEER, "RenewLease", request).toString()).contains("id: 7").doesNotContain("z");
   }
 
+  /// The audit log keeps a short request after its client has left, when nothing counts it.
+  @Test
+  void shortRequest_keepsNoneOfItsPadding() throws ReflectiveOperationException {
+    var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")).build();
+    ByteString padding = ByteString.copyFrom(new byte[1 << 20]);
+    var field = UnknownFieldSet.Field.newBuilder().addLengthDelimited(padding).build();
+    ByteString unknown = UnknownFieldSet.newBuilder().addField(99, field).build().toByteString();
+    ByteString replaced = PutRequest.newBuilder().setKey(padding).build().toByteString();
+
+    for (ByteString dropped : List.of(unknown, replaced)) {
+      PutRequest parsed = parsePut(dropped.concat(put.toByteString()));
+
+      assertThat(parsed).isEqualTo(put);
+      assertThat(arrayBytes(parsed.getKey())).isLessThanOrEqualTo(put.getSerializedSize());
+    }
+  }
+
+  @Test
+  void value_sharesTheArrayOfItsRequest() throws ReflectiveOperationException {
+    var put = PutRequest.newBuilder().setValue(ByteString.copyFrom(new byte[4096])).build();
+
+    assertThat(arrayBytes(parsePut(put.toByteString()).getValue()))
+        .isEqualTo(put.getSerializedSize());
+  }
+
+  private static int arrayBytes(ByteString bytes) {
+    return bytes.asReadOnlyByteBuffer().capacity();
+  }
+
+  private static PutRequest parsePut(ByteString request) throws ReflectiveOperationException {
+    Object read = parse(KV, "Put", request);
+    return (PutRequest) read.getClass().getDeclaredMethod("message").invoke(read);
+  }
+
   private static String read(BindableService service, String method, Message.Builder request) {
     return parse(service, method, request).getClass().getSimpleName();
   }
 
   private static Object parse(BindableService service, String method, Message.Builder request) {
+    return parse(service, method, request.build().toByteString());
+  }
+
+  private static Object parse(BindableService service, String method, ByteString request) {
     var served = RequestDecoding.of(service.bindService());
     return served
         .getMethod(served.getServiceDescriptor().getName() + "/" + method)
         .getMethodDescriptor()
-        .parseRequest(request.build().toByteString().newInput());
+        .parseRequest(request.newInput());
   }
 }
