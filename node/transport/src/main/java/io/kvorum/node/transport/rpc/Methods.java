@@ -207,8 +207,8 @@ public final class Methods {
     return name.startsWith(PEER) || name.equals("kvorum.Standby/Update");
   }
 
-  /// Whether the requests of this method carry values into the log. No handler keeps a part of one
-  /// beyond its call, so their fields may share one array.
+  /// Whether the requests of this method carry values into the log. Nothing keeps a small part of a
+  /// large one beyond its call, so their fields may share one array.
   static boolean carriesValues(String name) {
     return name.equals("etcdserverpb.KV/Put")
         || name.equals("etcdserverpb.KV/Txn")

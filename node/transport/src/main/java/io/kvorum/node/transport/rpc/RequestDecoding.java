@@ -156,6 +156,10 @@ public final class RequestDecoding {
           DiscardUnknownFieldsParser.wrap(prototype.getParserForType()).parseFrom(input);
       input.checkLastTagWas(0);
       int unknownBytes = length - known.getSerializedSize();
+      if (isAliasing && unknownBytes > MAX_UNKNOWN_BYTES) {
+        // Its slices would keep the dropped bytes in memory, and its size does not count them.
+        return own.parse(known.toByteString().newInput());
+      }
       if (unknownBytes <= 0 || unknownBytes > MAX_UNKNOWN_BYTES) {
         return typed.getMessageClass().cast(known);
       }
