@@ -13,7 +13,6 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
-import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
@@ -23,7 +22,6 @@ import io.kvorum.node.config.Retention;
 import io.kvorum.node.config.TokenSpec;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.net.users.ManagedUsers;
-import io.kvorum.node.proto.archive.ArchiveGrpc;
 import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.election.ElectionGrpc;
 import io.kvorum.node.proto.election.LeaderRequest;
@@ -38,7 +36,6 @@ import io.kvorum.node.proto.etcd.AuthUserChangePasswordRequest;
 import io.kvorum.node.proto.etcd.AuthUserGrantRoleRequest;
 import io.kvorum.node.proto.etcd.AuthUserListRequest;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;
-import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.HashRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;
@@ -48,7 +45,6 @@ import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveResponse;
 import io.kvorum.node.proto.etcd.LeaseLeasesRequest;
 import io.kvorum.node.proto.etcd.LeaseTimeToLiveRequest;
-import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.MemberListRequest;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.PutResponse;
@@ -59,8 +55,6 @@ import io.kvorum.node.proto.etcd.WatchCreateRequest;
 import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
-import io.kvorum.node.proto.lock.LockGrpc;
-import io.kvorum.node.proto.standby.StandbyGrpc;
 import io.kvorum.node.proto.tenancy.SetOwnerRequest;
 import io.kvorum.node.proto.tenancy.TenancyGrpc;
 import io.kvorum.node.server.api.Backend;
@@ -77,7 +71,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -617,26 +610,12 @@ class AuthTest {
       LocalCluster.Node node = cluster.node(1);
       enable(node);
       String user = signIn(node, "user", "user");
-      for (ServiceDescriptor service :
-          List.of(
-              KVGrpc.getServiceDescriptor(),
-              WatchGrpc.getServiceDescriptor(),
-              LeaseGrpc.getServiceDescriptor(),
-              ClusterGrpc.getServiceDescriptor(),
-              MaintenanceGrpc.getServiceDescriptor(),
-              AuthGrpc.getServiceDescriptor(),
-              LockGrpc.getServiceDescriptor(),
-              ElectionGrpc.getServiceDescriptor(),
-              ArchiveGrpc.getServiceDescriptor(),
-              StandbyGrpc.getServiceDescriptor(),
-              TenancyGrpc.getServiceDescriptor())) {
-        for (MethodDescriptor<?, ?> method : service.getMethods()) {
-          String nobody = new AnyCall<>(node, "", method).end();
-          String somebody = new AnyCall<>(node, user, method).end();
-          text.append(method.getFullMethodName()).append('\n');
-          text.append("  nobody: ").append(nobody).append('\n');
-          text.append("  a user: ").append(somebody).append('\n');
-        }
+      for (MethodDescriptor<?, ?> method : ApiMethods.all()) {
+        String nobody = new AnyCall<>(node, "", method).end();
+        String somebody = new AnyCall<>(node, user, method).end();
+        text.append(method.getFullMethodName()).append('\n');
+        text.append("  nobody: ").append(nobody).append('\n');
+        text.append("  a user: ").append(somebody).append('\n');
       }
     }
     Golden.file(Path.of("src/test/resources/golden/auth/calls.txt"), text.toString());
@@ -665,9 +644,7 @@ class AuthTest {
     /// With what handlers ask for first.
     @SuppressWarnings("unchecked") // it is of the prototype's class
     private static <Q> Q request(MethodDescriptor<Q, ?> method) {
-      var marshaller = (MethodDescriptor.PrototypeMarshaller<Q>) method.getRequestMarshaller();
-      var prototype = (Message) Objects.requireNonNull(marshaller.getMessagePrototype());
-      Message.Builder request = prototype.newBuilderForType();
+      Message.Builder request = ApiMethods.emptyRequest(method).toBuilder();
       for (FieldDescriptor field : request.getDescriptorForType().getFields()) {
         switch (field.getName()) {
           case "key" -> request.setField(field, bytes("x"));

@@ -13,16 +13,13 @@ import io.grpc.ClientCall;
 import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.config.Retention;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.store.Rows;
-import io.kvorum.node.proto.archive.ArchiveGrpc;
 import io.kvorum.node.proto.auth.Permission;
-import io.kvorum.node.proto.election.ElectionGrpc;
 import io.kvorum.node.proto.etcd.AuthEnableRequest;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.AuthRoleAddRequest;
@@ -30,17 +27,12 @@ import io.kvorum.node.proto.etcd.AuthRoleGrantPermissionRequest;
 import io.kvorum.node.proto.etcd.AuthUserAddRequest;
 import io.kvorum.node.proto.etcd.AuthUserGrantRoleRequest;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;
-import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrantRequest;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.LeaseRevokeRequest;
-import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.RangeRequest;
-import io.kvorum.node.proto.etcd.WatchGrpc;
-import io.kvorum.node.proto.lock.LockGrpc;
-import io.kvorum.node.proto.standby.StandbyGrpc;
 import io.kvorum.node.proto.tenancy.AccountsRequest;
 import io.kvorum.node.proto.tenancy.ListedRole;
 import io.kvorum.node.proto.tenancy.SetTenantRequest;
@@ -54,7 +46,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -196,23 +187,9 @@ final class TenancyTest {
       Channel victim = as(node, "b");
       assertThat(put(victim, "b/1", 1, 0)).isEqualTo("OK");
       grant(victim, LEASE);
-      for (ServiceDescriptor service :
-          List.of(
-              KVGrpc.getServiceDescriptor(),
-              WatchGrpc.getServiceDescriptor(),
-              LeaseGrpc.getServiceDescriptor(),
-              ClusterGrpc.getServiceDescriptor(),
-              MaintenanceGrpc.getServiceDescriptor(),
-              AuthGrpc.getServiceDescriptor(),
-              LockGrpc.getServiceDescriptor(),
-              ElectionGrpc.getServiceDescriptor(),
-              ArchiveGrpc.getServiceDescriptor(),
-              StandbyGrpc.getServiceDescriptor(),
-              TenancyGrpc.getServiceDescriptor())) {
-        for (MethodDescriptor<?, ?> method : service.getMethods()) {
-          table.append(
-              "%-42s %s%n".formatted(method.getFullMethodName(), attack(as(node, "a"), method)));
-        }
+      for (MethodDescriptor<?, ?> method : ApiMethods.all()) {
+        table.append(
+            "%-42s %s%n".formatted(method.getFullMethodName(), attack(as(node, "a"), method)));
       }
       table.append(
           "%-42s %s%n"
@@ -225,11 +202,7 @@ final class TenancyTest {
 
   @SuppressWarnings("unchecked") // The request is of its prototype's class.
   private static <Q, S> String attack(Channel tenant, MethodDescriptor<Q, S> method) {
-    var prototype =
-        (Message)
-            Objects.requireNonNull(
-                ((MethodDescriptor.PrototypeMarshaller<Q>) method.getRequestMarshaller())
-                    .getMessagePrototype());
+    Message prototype = ApiMethods.emptyRequest(method);
     ClientCall<Q, S> call =
         tenant.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(LocalCluster.BOUND));
     var end = new CompletableFuture<String>();

@@ -5,38 +5,14 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.health.v1.HealthGrpc;
-import io.kvorum.node.proto.archive.ArchiveGrpc;
-import io.kvorum.node.proto.election.ElectionGrpc;
-import io.kvorum.node.proto.etcd.AuthGrpc;
-import io.kvorum.node.proto.etcd.ClusterGrpc;
-import io.kvorum.node.proto.etcd.KVGrpc;
-import io.kvorum.node.proto.etcd.LeaseGrpc;
-import io.kvorum.node.proto.etcd.MaintenanceGrpc;
-import io.kvorum.node.proto.etcd.WatchGrpc;
-import io.kvorum.node.proto.lock.LockGrpc;
-import io.kvorum.node.proto.standby.StandbyGrpc;
-import io.kvorum.node.proto.tenancy.TenancyGrpc;
+import io.kvorum.node.transport.rpc.Methods;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /// Binds every method of API v3 to its handler in the proxy.
 final class ProxiedServices {
-
-  private static final List<ServiceDescriptor> ALL =
-      List.of(
-          KVGrpc.getServiceDescriptor(),
-          WatchGrpc.getServiceDescriptor(),
-          LeaseGrpc.getServiceDescriptor(),
-          ClusterGrpc.getServiceDescriptor(),
-          MaintenanceGrpc.getServiceDescriptor(),
-          AuthGrpc.getServiceDescriptor(),
-          LockGrpc.getServiceDescriptor(),
-          ElectionGrpc.getServiceDescriptor(),
-          ArchiveGrpc.getServiceDescriptor(),
-          StandbyGrpc.getServiceDescriptor(),
-          TenancyGrpc.getServiceDescriptor(),
-          HealthGrpc.getServiceDescriptor());
 
   private ProxiedServices() {}
 
@@ -46,7 +22,9 @@ final class ProxiedServices {
       Map<String, ServerCallHandler<RawMessage, RawMessage>> own,
       Function<MethodDescriptor<RawMessage, RawMessage>, ServerCallHandler<RawMessage, RawMessage>>
           forwarding) {
-    return ALL.stream().map(service -> of(service, own, forwarding)).toList();
+    return Stream.concat(Methods.services().stream(), Stream.of(HealthGrpc.getServiceDescriptor()))
+        .map(service -> of(service, own, forwarding))
+        .toList();
   }
 
   private static ServerServiceDefinition of(

@@ -1,7 +1,19 @@
 package io.kvorum.node.transport.rpc;
 
+import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.kvorum.node.core.health.Need;
+import io.kvorum.node.proto.archive.ArchiveGrpc;
+import io.kvorum.node.proto.election.ElectionGrpc;
+import io.kvorum.node.proto.etcd.AuthGrpc;
+import io.kvorum.node.proto.etcd.ClusterGrpc;
+import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.proto.etcd.LeaseGrpc;
+import io.kvorum.node.proto.etcd.MaintenanceGrpc;
+import io.kvorum.node.proto.etcd.WatchGrpc;
+import io.kvorum.node.proto.lock.LockGrpc;
+import io.kvorum.node.proto.standby.StandbyGrpc;
+import io.kvorum.node.proto.tenancy.TenancyGrpc;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -190,6 +202,22 @@ public final class Methods {
   /// All rows, in no particular order.
   public static Collection<Method> all() {
     return BY_NAME.values();
+  }
+
+  /// The services of the table, except gRPC's own health service.
+  public static List<ServiceDescriptor> services() {
+    return List.of(
+        KVGrpc.getServiceDescriptor(),
+        WatchGrpc.getServiceDescriptor(),
+        LeaseGrpc.getServiceDescriptor(),
+        ClusterGrpc.getServiceDescriptor(),
+        MaintenanceGrpc.getServiceDescriptor(),
+        AuthGrpc.getServiceDescriptor(),
+        LockGrpc.getServiceDescriptor(),
+        ElectionGrpc.getServiceDescriptor(),
+        ArchiveGrpc.getServiceDescriptor(),
+        StandbyGrpc.getServiceDescriptor(),
+        TenancyGrpc.getServiceDescriptor());
   }
 
   /// The row of a method, by its full name.

@@ -1,6 +1,5 @@
 package io.kvorum.node.server.api.audit;
 
-import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
@@ -14,20 +13,9 @@ import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.net.json.JsonObjects;
 import io.kvorum.node.net.json.JsonTrees;
-import io.kvorum.node.proto.archive.ArchiveGrpc;
-import io.kvorum.node.proto.election.ElectionGrpc;
-import io.kvorum.node.proto.etcd.AuthGrpc;
-import io.kvorum.node.proto.etcd.ClusterGrpc;
-import io.kvorum.node.proto.etcd.KVGrpc;
-import io.kvorum.node.proto.etcd.LeaseGrpc;
-import io.kvorum.node.proto.etcd.MaintenanceGrpc;
-import io.kvorum.node.proto.etcd.WatchGrpc;
-import io.kvorum.node.proto.lock.LockGrpc;
-import io.kvorum.node.proto.standby.StandbyGrpc;
-import io.kvorum.node.proto.tenancy.TenancyGrpc;
+import io.kvorum.node.server.ApiMethods;
 import java.util.Collections;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -69,31 +57,16 @@ final class AuditSubjectTest {
 
   @Test
   void fullestRequests_showNoSecret_andStayShort() {
-    Stream.of(
-            KVGrpc.getServiceDescriptor(),
-            WatchGrpc.getServiceDescriptor(),
-            LeaseGrpc.getServiceDescriptor(),
-            ClusterGrpc.getServiceDescriptor(),
-            MaintenanceGrpc.getServiceDescriptor(),
-            AuthGrpc.getServiceDescriptor(),
-            LockGrpc.getServiceDescriptor(),
-            ElectionGrpc.getServiceDescriptor(),
-            ArchiveGrpc.getServiceDescriptor(),
-            StandbyGrpc.getServiceDescriptor(),
-            TenancyGrpc.getServiceDescriptor())
-        .flatMap(service -> service.getMethods().stream())
-        .forEach(method -> {
-          var marshaller = (MethodDescriptor.PrototypeMarshaller<?>) method.getRequestMarshaller();
-          Message request =
-              filled(((Message) requireNonNull(marshaller.getMessagePrototype())).toBuilder(), 4);
-          String fields = "," + JsonObjects.writeFields(AuditSubject.of(request));
-          assertThatCode(() -> JsonTrees.parse("{" + fields.substring(1) + "}"))
-              .doesNotThrowAnyException();
-          assertThat(fields)
-              .as(method.getFullMethodName())
-              .doesNotContain("secret")
-              .hasSizeLessThan(12 << 10);
-        });
+    for (MethodDescriptor<?, ?> method : ApiMethods.all()) {
+      Message request = filled(ApiMethods.emptyRequest(method).toBuilder(), 4);
+      String fields = "," + JsonObjects.writeFields(AuditSubject.of(request));
+      assertThatCode(() -> JsonTrees.parse("{" + fields.substring(1) + "}"))
+          .doesNotThrowAnyException();
+      assertThat(fields)
+          .as(method.getFullMethodName())
+          .doesNotContain("secret")
+          .hasSizeLessThan(12 << 10);
+    }
   }
 
   /// The fields as they follow others in a line.
