@@ -67,15 +67,10 @@ final class StatusBuilderTest {
 
   @Test
   void voters_onOneNode_tolerateNoFailure() {
-    var members = new ArrayList<ObservedMember>();
-    var list = new ArrayList<MemberListEntry>();
-    for (int serial = 1; serial <= 3; serial++) {
-      var up = new MemberHealth.Up("" + serial, "1", false);
-      members.add(member(serial, MemberPhase.VOTER, pod(0, Problem.NONE), up));
-      list.add(new MemberListEntry("" + serial, "demo-" + serial, url(serial), false, up));
-    }
+    PodState pod = pod(0, Problem.NONE);
 
-    StoreClusterStatus status = status(members, new ReadResult.Known<>(list), Map.of(), null);
+    StoreClusterStatus status =
+        ofVoters(ClusterRecord.NONE.formed("c1").allocate(2), List.of(pod, pod, pod));
 
     assertThat(status.failuresTolerated()).isZero();
     assertThat(condition(ConditionType.SPREAD, status))
@@ -90,30 +85,12 @@ final class StatusBuilderTest {
             pod(0, Problem.NONE),
             pod(1, Problem.NONE, false, template),
             pod(0, Problem.NONE, false, template));
-    var members = new ArrayList<ObservedMember>();
-    var list = new ArrayList<MemberListEntry>();
-    for (int serial = 1; serial <= 3; serial++) {
-      var up = new MemberHealth.Up("" + serial, "1", false);
-      members.add(member(serial, MemberPhase.VOTER, pods.get(serial - 1), up));
-      list.add(new MemberListEntry("" + serial, "demo-" + serial, url(serial), false, up));
-    }
     ClusterRecord record =
         ClusterRecord.NONE
             .formed("c1")
             .begin(ChangeType.UPDATE_MEMBER, "demo-2", Instant.EPOCH, "");
 
-    StoreClusterStatus status =
-        StatusBuilder.of(
-            Demo.cluster(""),
-            SETTINGS,
-            Demo.observed(record, members, new ReadResult.Known<>(list), CertificateState.NONE),
-            Map.of(),
-            new StepResult(
-                new Decision(new Step.Wait(""), List.of()),
-                new StepOutcome.Nothing(),
-                null,
-                null,
-                null));
+    StoreClusterStatus status = ofVoters(record, pods);
 
     assertThat(condition(ConditionType.RECONCILING, status))
         .startsWith("True Progressing UpdateMember")
@@ -144,12 +121,7 @@ final class StatusBuilderTest {
                 new ReadResult.Unknown<>("no member"),
                 CertificateState.NONE),
             Map.of(),
-            new StepResult(
-                new Decision(new Step.Wait(""), List.of()),
-                new StepOutcome.Nothing(),
-                null,
-                null,
-                null));
+            withoutEffect(new Step.Wait("")));
 
     assertThat(status.warnings())
         .singleElement()
@@ -199,12 +171,7 @@ final class StatusBuilderTest {
         Demo.observed(
             ClusterRecord.NONE, List.of(), new ReadResult.Unknown<>("no member"), certificates),
         Map.of(),
-        new StepResult(
-            new Decision(new Step.Wait(""), List.of()),
-            new StepOutcome.Nothing(),
-            null,
-            null,
-            null));
+        withoutEffect(new Step.Wait("")));
   }
 
   @Test
@@ -272,12 +239,7 @@ final class StatusBuilderTest {
                     List.of(new MemberListEntry("1", "demo-1", url(1), false, up))),
                 CertificateState.NONE),
             Map.of(),
-            new StepResult(
-                new Decision(new Step.Done(""), List.of()),
-                new StepOutcome.Nothing(),
-                null,
-                null,
-                null));
+            withoutEffect(new Step.Done("")));
 
     assertThat(condition(ConditionType.STALLED, status)).startsWith(stalled);
   }
@@ -295,12 +257,7 @@ final class StatusBuilderTest {
             Demo.observed(
                 record, List.of(), new ReadResult.Unknown<>("no member"), CertificateState.NONE),
             Map.of(),
-            new StepResult(
-                new Decision(new Step.Wait(""), List.of()),
-                new StepOutcome.Nothing(),
-                null,
-                null,
-                null));
+            withoutEffect(new Step.Wait("")));
 
     assertThat(condition(ConditionType.READY, status)).startsWith("False RestoreFailed");
   }
@@ -330,12 +287,7 @@ final class StatusBuilderTest {
                     List.of(new MemberListEntry("1", "demo-1", url(1), false, up))),
                 CertificateState.NONE),
             Map.of(),
-            new StepResult(
-                new Decision(new Step.Done(""), List.of()),
-                new StepOutcome.Nothing(),
-                null,
-                null,
-                null));
+            withoutEffect(new Step.Done("")));
 
     assertThat(List.of(ConditionType.READY, ConditionType.AVAILABLE))
         .allSatisfy(type ->
@@ -380,6 +332,28 @@ final class StatusBuilderTest {
             new StepResult(other, new StepOutcome.Applied(), null, null, null));
 
     assertThat(condition(ConditionType.STALLED, status)).startsWith(stalled);
+  }
+
+  /// The status of a cluster with one voter for each pod, all of which answer.
+  private static StoreClusterStatus ofVoters(ClusterRecord record, List<PodState> pods) {
+    var members = new ArrayList<ObservedMember>();
+    var list = new ArrayList<MemberListEntry>();
+    for (int serial = 1; serial <= pods.size(); serial++) {
+      var up = new MemberHealth.Up("" + serial, "1", false);
+      members.add(member(serial, MemberPhase.VOTER, pods.get(serial - 1), up));
+      list.add(new MemberListEntry("" + serial, "demo-" + serial, url(serial), false, up));
+    }
+    return StatusBuilder.of(
+        Demo.cluster(""),
+        SETTINGS,
+        Demo.observed(record, members, new ReadResult.Known<>(list), CertificateState.NONE),
+        Map.of(),
+        withoutEffect(new Step.Wait("")));
+  }
+
+  private static StepResult withoutEffect(Step step) {
+    return new StepResult(
+        new Decision(step, List.of()), new StepOutcome.Nothing(), null, null, null);
   }
 
   private static String degraded(int restarts, Problem problem) {
