@@ -51,8 +51,19 @@ train() {
       printf 'kvorum: cannot create the AOT cache of %s: %s\n' "$name" "$(tail -qn 1 "$directory"/log* | tail -n 1)" >&2
     fi
   done
+  warn_of_failed_loads
   rm -rf "$directory"
   trap - EXIT INT
+}
+
+# Prints one line if a load has failed. It names the one with the highest exit code: a wrong argument (2) fails in every
+# training, and must not hide behind a request that has failed this once (1).
+warn_of_failed_loads() {
+  local worst
+  [ -s "$directory/failed" ] || return 0
+  read -r _ worst < <(sort -srnk 1,1 "$directory/failed")
+  printf 'kvorum: warning: %s of the training loads failed, so members may start more slowly; %s\n' \
+    "$(wc -l <"$directory/failed")" "$worst" >&2
 }
 
 # Starts member $1 (1 or 2) with the remaining arguments as extra JVM flags. Its clients must show its own certificate.
@@ -158,11 +169,12 @@ lead() {
     && ask $((3 - $1)) v3/maintenance/transfer-leadership "{\"targetID\":${BASH_REMATCH[1]}}"
 }
 
-# Runs the load generator $2 against member $1.
+# Runs the load generator $2 against member $1. A failure is noted, with the exit code first.
 generate() {
   local pair=$directory/data$1/fixtures/client
   (run "$tools" bench -XX:TieredStopAtLevel=1 -- "${@:2}" --cert "$pair/cert.pem" --key "$pair/key.pem" \
-    --endpoints "https://$net.$1:2379" --insecure-skip-tls-verify)
+    --endpoints "https://$net.$1:2379" --insecure-skip-tls-verify) >"$directory/load" 2>&1 \
+    || printf '%s "bench %s" ended with: %s\n' $? "${*:2}" "$(tail -n 1 "$directory/load")" >>"$directory/failed"
 }
 
 # Runs one of the simple generators, on as many keys as the variable `keys` says, with values of `bytes`.

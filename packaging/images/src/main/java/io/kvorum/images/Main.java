@@ -190,7 +190,7 @@ public final class Main implements Callable<Integer> {
       if (base == null && platform.isThisMachine()) {
         SystemFiles.checkLibraries(platform, archive.root());
       }
-      programs.finish(image, possible, archive.root());
+      programs.finish(image, possible, archive.root()).forEach(System.err::println);
       archive.write(base, insecure, scratch.resolve("layers"));
     }
   }

@@ -93,11 +93,17 @@ record ProgramFiles(Path project, Path built) {
   }
 
   /// Creates the caches and argument files, with the same scripts as the launcher.
-  void finish(Image image, Training training, Path root) throws IOException {
+  ///
+  /// @return the warnings that the scripts have printed
+  List<String> finish(Image image, Training training, Path root) throws IOException {
     var words = new ArrayList<String>();
     words.add(project.resolve("packaging/images/finish.sh").toString());
     words.addAll(List.of(root.toString(), "/" + Image.HOME, training.toString()));
     words.addAll(image.programs());
-    Subprocess.run("create the AOT caches of " + image + " (--training none skips them)", words);
+    String task = "create the AOT caches of " + image + " (--training none skips them)";
+    return Subprocess.run(task, words)
+        .lines()
+        .filter(line -> line.startsWith("kvorum: warning: "))
+        .toList();
   }
 }
