@@ -1,6 +1,6 @@
 package io.kvorum.node.etcdformat;
 
-import io.kvorum.node.core.json.JsonText;
+import com.fasterxml.jackson.core.JsonGenerator;
 import io.kvorum.node.core.kv.auth.AuthRole;
 import io.kvorum.node.core.kv.auth.User;
 import io.kvorum.node.core.kv.model.Alarm;
@@ -10,13 +10,14 @@ import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.MemberRecord;
 import io.kvorum.node.etcdformat.bolt.BoltBucket;
+import io.kvorum.node.net.json.JsonObjects;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /// The buckets of etcd's database, filled from one view of the state. Changes are read when their
 /// bucket is written; everything else is in memory.
@@ -112,12 +113,15 @@ public record EtcdBuckets(
     if (!cluster.version().isEmpty()) {
       rows.put(utf8("clusterVersion"), utf8(cluster.version() + ".0"));
     }
-    rows.put(
-        utf8("downgrade"),
-        utf8(
-            "{\"target-version\":\"%s\",\"enabled\":%b}"
-                .formatted(downgradeTarget, !downgradeTarget.isEmpty())));
+    rows.put(utf8("downgrade"), utf8(downgrade()));
     return rows;
+  }
+
+  private String downgrade() {
+    return JsonObjects.write(json -> {
+      json.writeStringField("target-version", downgradeTarget);
+      json.writeBooleanField("enabled", !downgradeTarget.isEmpty());
+    });
   }
 
   /// The leases of a fenced store get their whole TTL. It renews them after the snapshot too, so a
@@ -141,19 +145,18 @@ public record EtcdBuckets(
   }
 
   private static String json(MemberRecord member) {
-    var json =
-        new StringBuilder("{\"id\":")
-            .append(Long.toUnsignedString(member.id().value()))
-            .append(",\"peerURLs\":")
-            .append(JsonText.list(member.peerUrls()));
-    if (member.learner()) {
-      json.append(",\"isLearner\":true");
-    }
-    if (member.started()) {
-      json.append(",\"name\":").append(JsonText.quote(member.attributes().name()));
-      json.append(",\"clientURLs\":").append(JsonText.list(member.attributes().clientUrls()));
-    }
-    return json.append('}').toString();
+    return JsonObjects.write(json -> {
+      json.writeFieldName("id");
+      writeId(json, member.id());
+      JsonObjects.writeStringsField(json, "peerURLs", member.peerUrls());
+      if (member.learner()) {
+        json.writeBooleanField("isLearner", true);
+      }
+      if (member.started()) {
+        json.writeStringField("name", member.attributes().name());
+        JsonObjects.writeStringsField(json, "clientURLs", member.attributes().clientUrls());
+      }
+    });
   }
 
   private Map<byte[], byte[]> removed() {
@@ -179,17 +182,26 @@ public record EtcdBuckets(
   }
 
   private String confState() {
-    String learners = ids(cluster.membership().learners());
-    return "{\"voters\":[%s]%s,\"auto_leave\":false}"
-        .formatted(
-            ids(cluster.membership().voters()),
-            learners.isEmpty() ? "" : ",\"learners\":[" + learners + "]");
+    return JsonObjects.write(json -> {
+      writeIds(json, "voters", cluster.membership().voters());
+      if (!cluster.membership().learners().isEmpty()) {
+        writeIds(json, "learners", cluster.membership().learners());
+      }
+      json.writeBooleanField("auto_leave", false);
+    });
   }
 
-  private static String ids(Collection<MemberId> members) {
-    return members.stream()
-        .map(member -> Long.toUnsignedString(member.value()))
-        .collect(Collectors.joining(","));
+  private static void writeIds(JsonGenerator json, String name, Collection<MemberId> members)
+      throws IOException {
+    json.writeArrayFieldStart(name);
+    for (MemberId member : members) {
+      writeId(json, member);
+    }
+    json.writeEndArray();
+  }
+
+  private static void writeId(JsonGenerator json, MemberId member) throws IOException {
+    json.writeNumber(Long.toUnsignedString(member.value()));
   }
 
   static byte[] utf8(String text) {

@@ -9,9 +9,12 @@ import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.core.replica.MemberRecord;
 import io.kvorum.node.etcdformat.bolt.BoltBucket;
 import io.kvorum.node.etcdformat.bolt.BoltRows;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -40,6 +43,38 @@ final class EtcdBucketsTest {
     assertThat(leaseAfter(grant, checkpoint, raised(3, Alarm.Type.CORRUPT)))
         .isEqualTo(leaseAfter(grant))
         .isNotEqualTo(leaseAfter(grant, checkpoint));
+  }
+
+  @Test
+  void membership_isJsonAsEtcdWritesIt() {
+    var published = new MemberRecord.Attributes("a<b", List.of("http://c", "http://d"), "3.6", 1);
+    var voter = new MemberRecord(new MemberId(-1), List.of("http://a"), false, published);
+    var learner =
+        new MemberRecord(
+            new MemberId(2), List.of("http://b"), true, MemberRecord.Attributes.UNPUBLISHED);
+    try (ReadView view = after()) {
+      var buckets = new EtcdBuckets(view, Cluster.of(List.of(voter, learner)), "3.6.11", "3.5.0");
+
+      assertThat(buckets.all().stream().flatMap(bucket -> jsonValues(bucket).stream()))
+          .containsExactly(
+              "{\"target-version\":\"3.5.0\",\"enabled\":true}",
+              "{\"id\":2,\"peerURLs\":[\"http://b\"],\"isLearner\":true}",
+              "{\"id\":18446744073709551615,\"peerURLs\":[\"http://a\"],\"name\":\"a\\u003cb\","
+                  + "\"clientURLs\":[\"http://c\",\"http://d\"]}",
+              "{\"voters\":[18446744073709551615],\"learners\":[2],\"auto_leave\":false}");
+    }
+  }
+
+  private static List<String> jsonValues(BoltBucket bucket) {
+    var values = new ArrayList<String>();
+    try (BoltRows rows = bucket.rows().get()) {
+      while (rows.next()) {
+        var value = new byte[rows.valueBytes()];
+        rows.writeValue(value, 0);
+        values.add(new String(value, StandardCharsets.UTF_8));
+      }
+    }
+    return values.stream().filter(value -> value.startsWith("{")).toList();
   }
 
   private static byte[] leaseAfter(Command... commands) {

@@ -1,9 +1,11 @@
 package io.kvorum.node.cli.format;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.compat.GoText;
+import io.kvorum.node.net.json.JsonObjects;
 import io.kvorum.node.proto.etcd.LeaseGrantResponse;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveResponse;
 import io.kvorum.node.proto.etcd.LeaseLeasesResponse;
@@ -12,6 +14,7 @@ import io.kvorum.node.proto.etcd.Member;
 import io.kvorum.node.proto.etcd.MemberListResponse;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.WatchResponse;
+import java.io.IOException;
 import java.util.List;
 
 /// The `json` format: one line per result, with the field names and order of etcd's Go client.
@@ -19,163 +22,181 @@ record JsonFormat(boolean hex, ConsoleOutput output) implements OutputFormat {
 
   @Override
   public void print(Printout result) throws ConsoleOutput.Closed {
-    var json = new GoJsonWriter(output);
+    GoJson.print(output, json -> write(json, result));
+  }
+
+  private void write(JsonGenerator json, Printout result) throws IOException {
     switch (result) {
       case Printout.LeaseTimeToLive lease -> timeToLive(json, lease.response());
       case Printout.MemberList members -> members(json, members.response());
       case Printout.EndpointHealth healths -> {
-        json.beginList();
+        json.writeStartArray();
         for (Printout.Health health : healths.healths()) {
           health(json, health);
         }
-        json.endList();
+        json.writeEndArray();
       }
-      case Printout.EndpointStatus(var none) when none.isEmpty() -> json.nothing();
-      case Printout.EndpointHash(var none) when none.isEmpty() -> json.nothing();
+      case Printout.EndpointStatus(var none) when none.isEmpty() -> json.writeNull();
+      case Printout.EndpointHash(var none) when none.isEmpty() -> json.writeNull();
       case Printout.EndpointStatus statuses -> {
-        json.beginList();
+        json.writeStartArray();
         for (Printout.Status status : statuses.statuses()) {
           named(json, status.endpoint(), "Status", status.response());
         }
-        json.endList();
+        json.writeEndArray();
       }
       case Printout.EndpointHash hashes -> {
-        json.beginList();
+        json.writeStartArray();
         for (Printout.Hash hash : hashes.hashes()) {
           named(json, hash.endpoint(), "HashKV", hash.response());
         }
-        json.endList();
+        json.writeEndArray();
       }
 
       case Printout.DatabaseStatus status -> {
-        json.begin().name("hash").number(status.hash());
-        json.name("revision").number(status.revision());
-        json.name("totalKey").number(status.keys());
-        json.name("totalSize").number(status.bytes());
-        json.name("version").text(status.version()).end();
+        json.writeStartObject();
+        json.writeNumberField("hash", status.hash());
+        json.writeNumberField("revision", status.revision());
+        json.writeNumberField("totalKey", status.keys());
+        json.writeNumberField("totalSize", status.bytes());
+        json.writeStringField("version", status.version());
+        json.writeEndObject();
       }
       case Printout.BackupHash hash -> {
-        json.begin().name("hash").number(hash.hash());
-        json.name("hashRevision").number(hash.revision());
-        json.name("compactRevision").number(hash.compactRevision()).end();
+        json.writeStartObject();
+        json.writeNumberField("hash", hash.hash());
+        json.writeNumberField("hashRevision", hash.revision());
+        json.writeNumberField("compactRevision", hash.compactRevision());
+        json.writeEndObject();
       }
       case Printout.Response single -> response(json, single.response());
     }
-    output.line("");
   }
 
-  private static void response(GoJsonWriter json, Message response) throws ConsoleOutput.Closed {
+  private static void response(JsonGenerator json, Message response) throws IOException {
     switch (response) {
       case WatchResponse watch -> watch(json, watch);
       case LeaseGrantResponse grant -> {
         open(json, grant.getHeader());
-        json.name("ID").number(grant.getID()).name("TTL").number(grant.getTTL());
-        json.name("Error").text(grant.getError()).end();
+        json.writeNumberField("ID", grant.getID());
+        json.writeNumberField("TTL", grant.getTTL());
+        json.writeStringField("Error", grant.getError());
+        json.writeEndObject();
       }
       case LeaseKeepAliveResponse alive -> {
         open(json, alive.getHeader());
-        json.name("ID").number(alive.getID()).name("TTL").number(alive.getTTL()).end();
+        json.writeNumberField("ID", alive.getID());
+        json.writeNumberField("TTL", alive.getTTL());
+        json.writeEndObject();
       }
       case LeaseLeasesResponse leases -> {
         open(json, leases.getHeader());
-        json.name("leases").beginList();
+        json.writeArrayFieldStart("leases");
         for (var lease : leases.getLeasesList()) {
-          json.item().begin().name("id").number(lease.getID()).end();
+          json.writeStartObject();
+          json.writeNumberField("id", lease.getID());
+          json.writeEndObject();
         }
-        json.endList().end();
+        json.writeEndArray();
+        json.writeEndObject();
       }
-      case Message _ -> json.message(response);
+      case Message _ -> GoJson.writeMessage(json, response);
     }
   }
 
   /// Begins an object and inlines the header's fields, as Go does for an embedded struct.
-  private static void open(GoJsonWriter json, ResponseHeader header) throws ConsoleOutput.Closed {
-    json.begin().fields(header);
+  private static void open(JsonGenerator json, ResponseHeader header) throws IOException {
+    json.writeStartObject();
+    GoJson.writeFields(json, header);
   }
 
-  private static void watch(GoJsonWriter json, WatchResponse response) throws ConsoleOutput.Closed {
-    json.begin().name("Header").message(response.getHeader());
-    json.name("Events");
-    json.beginList();
+  private static void watch(JsonGenerator json, WatchResponse response) throws IOException {
+    json.writeStartObject();
+    json.writeFieldName("Header");
+    GoJson.writeMessage(json, response.getHeader());
+    json.writeFieldName("Events");
+    json.writeStartArray();
     for (Message event : response.getEventsList()) {
-      json.item().message(event);
+      GoJson.writeMessage(json, event);
     }
-    json.endList();
-    json.name("CompactRevision").number(response.getCompactRevision());
-    json.name("Canceled").bool(response.getCanceled());
-    json.name("Created").bool(response.getCreated());
-    json.end();
+    json.writeEndArray();
+    json.writeNumberField("CompactRevision", response.getCompactRevision());
+    json.writeBooleanField("Canceled", response.getCanceled());
+    json.writeBooleanField("Created", response.getCreated());
+    json.writeEndObject();
   }
 
-  private static void timeToLive(GoJsonWriter json, LeaseTimeToLiveResponse lease)
-      throws ConsoleOutput.Closed {
+  private static void timeToLive(JsonGenerator json, LeaseTimeToLiveResponse lease)
+      throws IOException {
     open(json, lease.getHeader());
-    json.name("id").number(lease.getID());
-    json.name("ttl").number(lease.getTTL());
-    json.name("granted-ttl").number(lease.getGrantedTTL());
-    json.name("keys");
+    json.writeNumberField("id", lease.getID());
+    json.writeNumberField("ttl", lease.getTTL());
+    json.writeNumberField("granted-ttl", lease.getGrantedTTL());
+    json.writeFieldName("keys");
     if (lease.getKeysCount() == 0) {
-      json.nothing();
+      json.writeNull();
     } else {
-      json.beginList();
+      json.writeStartArray();
       for (ByteString key : lease.getKeysList()) {
-        json.item().bytes(key);
+        json.writeBinary(key.toByteArray());
       }
-      json.endList();
+      json.writeEndArray();
     }
-    json.end();
+    json.writeEndObject();
   }
 
   /// With `--hex`, IDs are hexadecimal strings.
-  private void members(GoJsonWriter json, MemberListResponse response) throws ConsoleOutput.Closed {
+  private void members(JsonGenerator json, MemberListResponse response) throws IOException {
     if (!hex) {
-      json.message(response);
+      GoJson.writeMessage(json, response);
       return;
     }
     ResponseHeader header = response.getHeader();
-    json.begin().name("header").begin();
-    json.name("cluster_id").text(Long.toHexString(header.getClusterId()));
-    json.name("member_id").text(Long.toHexString(header.getMemberId()));
-    json.name("raft_term").unsigned(header.getRaftTerm());
-    json.end().name("members").beginList();
+    json.writeStartObject();
+    json.writeObjectFieldStart("header");
+    json.writeStringField("cluster_id", Long.toHexString(header.getClusterId()));
+    json.writeStringField("member_id", Long.toHexString(header.getMemberId()));
+    json.writeFieldName("raft_term");
+    json.writeNumber(Long.toUnsignedString(header.getRaftTerm()));
+    json.writeEndObject();
+    json.writeArrayFieldStart("members");
     for (Member member : response.getMembersList()) {
-      json.item().begin();
-      json.name("ID").text(Long.toHexString(member.getID()));
-      json.name("name").text(member.getName());
-      urls(json.name("peerURLs"), member.getPeerURLsList());
-      urls(json.name("clientURLs"), member.getClientURLsList());
-      json.end();
+      json.writeStartObject();
+      json.writeStringField("ID", Long.toHexString(member.getID()));
+      json.writeStringField("name", member.getName());
+      urls(json, "peerURLs", member.getPeerURLsList());
+      urls(json, "clientURLs", member.getClientURLsList());
+      json.writeEndObject();
     }
-    json.endList().end();
+    json.writeEndArray();
+    json.writeEndObject();
   }
 
-  private static void urls(GoJsonWriter json, List<String> urls) throws ConsoleOutput.Closed {
+  private static void urls(JsonGenerator json, String name, List<String> urls) throws IOException {
     if (urls.isEmpty()) {
-      json.nothing();
-      return;
+      json.writeNullField(name);
+    } else {
+      JsonObjects.writeStringsField(json, name, urls);
     }
-    json.beginList();
-    for (String url : urls) {
-      json.item().text(url);
-    }
-    json.endList();
   }
 
-  private static void health(GoJsonWriter json, Printout.Health health)
-      throws ConsoleOutput.Closed {
-    json.item().begin();
-    json.name("endpoint").text(health.endpoint());
-    json.name("health").bool(health.healthy());
-    json.name("took").text(GoText.duration(health.tookNanos()));
+  private static void health(JsonGenerator json, Printout.Health health) throws IOException {
+    json.writeStartObject();
+    json.writeStringField("endpoint", health.endpoint());
+    json.writeBooleanField("health", health.healthy());
+    json.writeStringField("took", GoText.duration(health.tookNanos()));
     if (!health.error().isEmpty()) {
-      json.name("error").text(health.error());
+      json.writeStringField("error", health.error());
     }
-    json.end();
+    json.writeEndObject();
   }
 
-  private static void named(GoJsonWriter json, String endpoint, String name, Message response)
-      throws ConsoleOutput.Closed {
-    json.item().begin().name("Endpoint").text(endpoint);
-    json.name(name).message(response).end();
+  private static void named(JsonGenerator json, String endpoint, String name, Message response)
+      throws IOException {
+    json.writeStartObject();
+    json.writeStringField("Endpoint", endpoint);
+    json.writeFieldName(name);
+    GoJson.writeMessage(json, response);
+    json.writeEndObject();
   }
 }

@@ -1,7 +1,8 @@
 package io.kvorum.node.ctl.diff;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
-import io.kvorum.node.cli.format.GoJsonWriter;
+import io.kvorum.node.cli.format.GoJson;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.client.keys.KeyDifference;
@@ -35,7 +36,7 @@ final class DiffReport {
   }
 
   private final ConsoleOutput output;
-  private final @Nullable GoJsonWriter json;
+  private final @Nullable JsonGenerator json;
   private final long from;
   private final long to;
   private final Map<Enum<?>, Long> counts = new HashMap<>();
@@ -45,9 +46,13 @@ final class DiffReport {
     this.output = output;
     this.from = from;
     this.to = to;
-    json = asJson ? new GoJsonWriter(output) : null;
+    json = asJson ? GoJson.generator(output) : null;
     if (json != null) {
-      json.begin().name("from").number(from).name("to").number(to).name("changes").beginList();
+      json.writeStartObject();
+      json.writeNumberField("from", from);
+      json.writeNumberField("to", to);
+      json.writeArrayFieldStart("changes");
+      json.flush();
     }
   }
 
@@ -65,13 +70,17 @@ final class DiffReport {
                   disposition == Disposition.SHOWN ? "" : ": " + Label.of(disposition).text()));
       return;
     }
-    json.item().begin().name("type").text(kind).name("key").bytes(difference.key());
+    json.writeStartObject();
+    json.writeStringField("type", kind);
+    json.writeBinaryField("key", difference.key().toByteArray());
     write(json, "before", difference.before());
     write(json, "after", difference.after());
     if (disposition != Disposition.SHOWN) {
-      json.name("outcome").text(Label.of(disposition).json());
+      json.writeStringField("outcome", Label.of(disposition).json());
     }
-    json.end();
+    json.writeEndObject();
+    // If the command fails later, what it has already undone must still be reported.
+    json.flush();
   }
 
   void finish(boolean revert) throws IOException {
@@ -87,12 +96,16 @@ final class DiffReport {
               .formatted(added, changed, deleted, from, to, revert ? undone : ""));
       return;
     }
-    json.endList().name("added").number(added).name("changed").number(changed);
-    json.name("deleted").number(deleted);
+    json.writeEndArray();
+    json.writeNumberField("added", added);
+    json.writeNumberField("changed", changed);
+    json.writeNumberField("deleted", deleted);
     if (revert) {
-      json.name("reverted").number(undone()).name("skipped").number(skipped());
+      json.writeNumberField("reverted", undone());
+      json.writeNumberField("skipped", skipped());
     }
-    json.end();
+    json.writeEndObject();
+    json.close();
     output.line("");
   }
 
@@ -110,12 +123,14 @@ final class DiffReport {
     return counts.getOrDefault(what, 0L);
   }
 
-  private static void write(GoJsonWriter json, String name, @Nullable KeyValue pair)
+  private static void write(JsonGenerator json, String name, @Nullable KeyValue pair)
       throws IOException {
     if (pair != null) {
-      json.name(name).begin().name("value").bytes(pair.getValue());
-      json.name("mod_revision").number(pair.getModRevision());
-      json.name("lease").number(pair.getLease()).end();
+      json.writeObjectFieldStart(name);
+      json.writeBinaryField("value", pair.getValue().toByteArray());
+      json.writeNumberField("mod_revision", pair.getModRevision());
+      json.writeNumberField("lease", pair.getLease());
+      json.writeEndObject();
     }
   }
 

@@ -1,9 +1,11 @@
 package io.kvorum.node.ctl.v2;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.kvorum.node.cli.format.GoJsonWriter;
+import io.kvorum.node.cli.format.GoJson;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.net.json.JsonTrees;
+import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /// The response to a key request: the action, the node before and after, and the store's index.
@@ -22,7 +24,7 @@ record V2KeyResponse(
   void print(String format, ConsoleOutput output) throws ConsoleOutput.Closed {
     switch (format) {
       case "extended" -> printExtended(output);
-      case "json" -> printJson(output);
+      case "json" -> GoJson.print(output, this::write);
       default ->
           output.line(
               action.equals("delete") ? "PrevNode.Value: " + previousValue() : node.value());
@@ -48,17 +50,17 @@ record V2KeyResponse(
     }
   }
 
-  private void printJson(ConsoleOutput output) throws ConsoleOutput.Closed {
-    var json = new GoJsonWriter(output);
-    json.begin().name("action").text(action).name("node");
-    node.print(json);
-    json.name("prevNode");
+  private void write(JsonGenerator json) throws IOException {
+    json.writeStartObject();
+    json.writeStringField("action", action);
+    json.writeFieldName("node");
+    node.write(json);
+    json.writeFieldName("prevNode");
     if (previous == null) {
-      json.nothing();
+      json.writeNull();
     } else {
-      previous.print(json);
+      previous.write(json);
     }
-    json.end();
-    output.line("");
+    json.writeEndObject();
   }
 }

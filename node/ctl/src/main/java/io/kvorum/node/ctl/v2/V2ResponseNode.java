@@ -1,9 +1,9 @@
 package io.kvorum.node.ctl.v2;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.kvorum.node.cli.format.GoJsonWriter;
-import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.net.json.JsonTrees;
+import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -50,30 +50,32 @@ record V2ResponseNode(
     return nodes == null ? List.of() : nodes;
   }
 
-  /// Prints the node as etcd's Go client does, which differs slightly from the server's format.
-  void print(GoJsonWriter json) throws ConsoleOutput.Closed {
-    json.begin().name("key").text(key);
+  /// Writes the node as etcd's Go client does, which differs slightly from the server's format.
+  void write(JsonGenerator json) throws IOException {
+    json.writeStartObject();
+    json.writeStringField("key", key);
     if (dir) {
-      json.name("dir").bool(true);
+      json.writeBooleanField("dir", true);
     }
-    json.name("value").text(value).name("nodes");
+    json.writeStringField("value", value);
+    json.writeFieldName("nodes");
     if (nodes == null) {
-      json.nothing();
+      json.writeNull();
     } else {
-      json.beginList();
+      json.writeStartArray();
       for (V2ResponseNode node : nodes) {
-        json.item();
-        node.print(json);
+        node.write(json);
       }
-      json.endList();
+      json.writeEndArray();
     }
-    json.name("createdIndex").number(createdIndex).name("modifiedIndex").number(modifiedIndex);
+    json.writeNumberField("createdIndex", createdIndex);
+    json.writeNumberField("modifiedIndex", modifiedIndex);
     if (!expiration.isEmpty()) {
-      json.name("expiration").text(expiration);
+      json.writeStringField("expiration", expiration);
     }
     if (ttl != 0) {
-      json.name("ttl").number(ttl);
+      json.writeNumberField("ttl", ttl);
     }
-    json.end();
+    json.writeEndObject();
   }
 }

@@ -9,7 +9,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.node.config.ProxyConfig;
-import io.kvorum.node.core.json.JsonText;
+import io.kvorum.node.net.json.JsonObjects;
 import io.kvorum.node.proto.etcd.AlarmMember;
 import io.kvorum.node.proto.etcd.AlarmRequest;
 import io.kvorum.node.proto.etcd.AlarmResponse;
@@ -86,7 +86,7 @@ final class ProxyHttpHandler implements HttpHandler {
   /// @param alarm empty if there is none
   private static HttpAnswer rendered(String alarm, Throwable failure) {
     if (failure == null && alarm.isEmpty()) {
-      return HttpAnswer.ok(HttpAnswer.TEXT, "{\"health\":\"true\",\"reason\":\"\"}");
+      return HttpAnswer.ok(HttpAnswer.TEXT, healthJson(true, ""));
     }
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     String reason =
@@ -95,11 +95,14 @@ final class ProxyHttpHandler implements HttpHandler {
             : cause instanceof StatusRuntimeException rejected
                 ? "RANGE ERROR:" + rejected.getStatus().getDescription()
                 : String.valueOf(cause.getMessage());
-    return HttpAnswer.of(
-        503,
-        HttpAnswer.TEXT,
-        ByteString.copyFromUtf8(
-            "{\"health\":\"false\",\"reason\":" + JsonText.quote(reason) + "}"));
+    return HttpAnswer.of(503, HttpAnswer.TEXT, ByteString.copyFromUtf8(healthJson(false, reason)));
+  }
+
+  private static String healthJson(boolean isHealthy, String reason) {
+    return JsonObjects.write(json -> {
+      json.writeStringField("health", Boolean.toString(isHealthy));
+      json.writeStringField("reason", reason);
+    });
   }
 
   /// Reads as a client would. An auth error counts as healthy, because the cluster has answered.

@@ -4,7 +4,10 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
-import io.kvorum.node.core.json.JsonText;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.util.MinimalPrettyPrinter;
+import io.kvorum.node.net.json.JsonObjects;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -26,6 +29,21 @@ final class LineEncoder extends EncoderBase<ILoggingEvent> {
           .withZone(ZoneOffset.UTC);
   private static final byte[] NOTHING = {};
 
+  /// The console format has a space after each colon and comma.
+  private static final class Spaces extends MinimalPrettyPrinter {
+    private static final long serialVersionUID = 1;
+
+    @Override
+    public void writeObjectFieldValueSeparator(JsonGenerator json) throws IOException {
+      json.writeRaw(": ");
+    }
+
+    @Override
+    public void writeObjectEntrySeparator(JsonGenerator json) throws IOException {
+      json.writeRaw(", ");
+    }
+  }
+
   private final boolean console;
 
   LineEncoder(boolean console) {
@@ -44,13 +62,8 @@ final class LineEncoder extends EncoderBase<ILoggingEvent> {
 
   @Override
   public byte[] encode(ILoggingEvent event) {
-    var line = new StringBuilder(256);
-    if (console) {
-      console(line, event);
-    } else {
-      json(line, event);
-    }
-    return line.append('\n').toString().getBytes(StandardCharsets.UTF_8);
+    String line = console ? console(event) : JsonObjects.writeForLog(json -> write(json, event));
+    return (line + '\n').getBytes(StandardCharsets.UTF_8);
   }
 
   /// Encodes a line of the audit log from its JSON fields. Finding a caller would cost too much.
@@ -61,54 +74,48 @@ final class LineEncoder extends EncoderBase<ILoggingEvent> {
     return line.append(fields).append("}\n").toString().getBytes(StandardCharsets.UTF_8);
   }
 
-  private static void json(StringBuilder line, ILoggingEvent event) {
-    line.append("{\"level\":\"").append(level(event)).append("\",\"ts\":\"").append(time(event));
-    line.append("\",\"logger\":");
-    line.append(JsonText.quotePlainly(shortName(event.getLoggerName())));
-    line.append(",\"caller\":\"").append(caller(event)).append("\",\"msg\":");
-    line.append(JsonText.quotePlainly(event.getFormattedMessage()));
-    for (KeyValuePair pair : pairs(event)) {
-      line.append(',');
-      appendPair(line, pair, ":");
-    }
+  private static void write(JsonGenerator json, ILoggingEvent event) throws IOException {
+    json.writeStringField("level", level(event));
+    json.writeStringField("ts", time(event));
+    json.writeStringField("logger", shortName(event.getLoggerName()));
+    json.writeStringField("caller", caller(event));
+    json.writeStringField("msg", event.getFormattedMessage());
+    writePairs(json, event);
     if (event.getThrowableProxy() != null) {
-      line.append(",\"error\":");
-      line.append(JsonText.quotePlainly(ThrowableProxyUtil.asString(event.getThrowableProxy())));
+      json.writeStringField("error", ThrowableProxyUtil.asString(event.getThrowableProxy()));
     }
-    line.append('}');
   }
 
-  private static void console(StringBuilder line, ILoggingEvent event) {
+  private static String console(ILoggingEvent event) {
+    var line = new StringBuilder(256);
     line.append(time(event)).append('\t').append(level(event)).append('\t');
     line.append(shortName(event.getLoggerName())).append('\t').append(caller(event)).append('\t');
     line.append(event.getFormattedMessage());
-    String separator = "\t{";
-    for (KeyValuePair pair : pairs(event)) {
-      line.append(separator);
-      appendPair(line, pair, ": ");
-      separator = ", ";
-    }
-    if (!separator.equals("\t{")) {
-      line.append('}');
+    if (!pairs(event).isEmpty()) {
+      line.append('\t');
+      line.append(
+          JsonObjects.writeForLog(json -> writePairs(json.setPrettyPrinter(new Spaces()), event)));
     }
     if (event.getThrowableProxy() != null) {
       line.append('\n')
           .append(ThrowableProxyUtil.asString(event.getThrowableProxy()).stripTrailing());
     }
+    return line.toString();
   }
 
   private static List<KeyValuePair> pairs(ILoggingEvent event) {
     return event.getKeyValuePairs() == null ? List.of() : event.getKeyValuePairs();
   }
 
-  private static void appendPair(StringBuilder line, KeyValuePair pair, String colon) {
-    line.append(JsonText.quotePlainly(pair.key));
-    line.append(colon);
-    switch (pair.value) {
-      case Number number -> line.append(number);
-      case Boolean truth -> line.append(truth);
-      case null -> line.append("null");
-      case Object value -> line.append(JsonText.quotePlainly(value.toString()));
+  private static void writePairs(JsonGenerator json, ILoggingEvent event) throws IOException {
+    for (KeyValuePair pair : pairs(event)) {
+      json.writeFieldName(pair.key);
+      switch (pair.value) {
+        case Number number -> json.writeNumber(number.toString());
+        case Boolean truth -> json.writeBoolean(truth);
+        case null -> json.writeNull();
+        case Object value -> json.writeString(value.toString());
+      }
     }
   }
 

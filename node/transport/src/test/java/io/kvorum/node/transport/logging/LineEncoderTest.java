@@ -32,6 +32,12 @@ final class LineEncoderTest {
   }
 
   @Test
+  void strings_haveTheEscapesOfEtcdsLog() {
+    assertThat(line(false, new IllegalStateException("\b\f\u001f<>&\u2028")))
+        .contains("\\u0008\\u000c\\u001f<>&\u2028");
+  }
+
+  @Test
   void failure_staysInItsLine() {
     String line = line(false, new IllegalStateException("broken"));
     assertThat(line)

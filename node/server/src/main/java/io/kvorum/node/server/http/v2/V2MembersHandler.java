@@ -169,10 +169,8 @@ final class V2MembersHandler extends BufferedBody {
     return json -> {
       json.writeStringField("id", V2Stats.id(id));
       json.writeStringField("name", name);
-      json.writeFieldName("peerURLs");
-      json.writeArray(peerUrls.toArray(String[]::new), 0, peerUrls.size());
-      json.writeFieldName("clientURLs");
-      json.writeArray(clientUrls.toArray(String[]::new), 0, clientUrls.size());
+      JsonObjects.writeStringsField(json, "peerURLs", peerUrls);
+      JsonObjects.writeStringsField(json, "clientURLs", clientUrls);
     };
   }
 
