@@ -2,7 +2,6 @@ package io.kvorum.node.server.http.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.core.json.JsonText;
 import io.kvorum.node.net.json.JsonObjects;
 import org.junit.jupiter.api.Test;
 

@@ -1,14 +1,14 @@
-package io.kvorum.node.core.json;
+package io.kvorum.node.server.http.gateway;
 
 import java.util.HexFormat;
 
 /// Strings in JSON as etcd's encoder writes them.
-public final class JsonText {
+final class JsonText {
 
   private JsonText() {}
 
   /// Quotes a string, and also escapes the characters that are special in HTML or JavaScript.
-  public static String quote(String string) {
+  static String quote(String string) {
     var quoted = new StringBuilder(string.length() + 2).append('"');
     for (int i = 0; i < string.length(); i++) {
       char c = string.charAt(i);
