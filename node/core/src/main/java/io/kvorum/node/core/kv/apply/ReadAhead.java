@@ -129,8 +129,9 @@ public final class ReadAhead {
       if (CommandCodec.read(entry.data()) instanceof CommandCodec.Content.Valid(Command command)) {
         collect(command, (key, needsValue) -> needed.merge(key, needsValue, Boolean::logicalOr));
       }
+      int keys = needed.size();
       needed.entrySet().removeIf(each -> isCached(each.getKey(), each.getValue()));
-      register(entry.index(), needed);
+      register(entry.index(), needed, keys);
     }
     Read read = maybeStartRead();
     if (read != null) {
@@ -186,10 +187,11 @@ public final class ReadAhead {
     }
   }
 
-  /// A read that finds no room still fills the store's cache.
-  private synchronized void register(long index, Map<Bytes, Boolean> needed) {
+  /// A read that finds no room still fills the store's cache. An entry that needs no read was
+  /// decoded in vain, and costs credit for all its `keys`.
+  private synchronized void register(long index, Map<Bytes, Boolean> needed, int keys) {
     isDecoding = false;
-    credit -= needed.isEmpty() ? 1 : 0;
+    credit -= needed.isEmpty() ? Math.max(1, keys) : 0;
     needed.forEach((key, needsValue) -> {
       var read = new Read(key, index, needsValue);
       unread.add(read);
