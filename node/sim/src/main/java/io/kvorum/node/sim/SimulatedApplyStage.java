@@ -3,6 +3,7 @@ package io.kvorum.node.sim;
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.apply.Compaction;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.apply.ResponseBudgets;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.Entry;
@@ -99,7 +100,7 @@ final class SimulatedApplyStage {
   private boolean maybePerformAtOnce(ApplyWork work) {
     return switch (work) {
       case ApplyWork.Entries entries -> {
-        EntryApplier.Batch batch = applier.maybeApplyAtOnce(entries.entries());
+        EntryApplier.Batch batch = applier.maybeApplyAtOnce(entries.entries(), ResponseBudgets.NONE);
         if (batch != null) {
           publishAtOnce(batch.applied().view());
           announce(entries, batch);

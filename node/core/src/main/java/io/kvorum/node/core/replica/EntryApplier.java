@@ -4,6 +4,7 @@ import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.apply.AppliedBatch;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.apply.ResponseBudgets;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Outcome;
@@ -62,25 +63,30 @@ public final class EntryApplier {
 
   /// Applies consecutive entries. Each gets an answer, even a malformed one.
   public Batch apply(List<Entry> entries) {
-    return apply(entries, kv::apply);
+    return apply(entries, ResponseBudgets.NONE);
+  }
+
+  /// The same for entries whose callers have memory for the responses.
+  public Batch apply(List<Entry> entries, ResponseBudgets budgets) {
+    return applyBy(entries, committed -> kv.apply(committed, budgets));
   }
 
   /// Like `apply`, for a thread that must not wait. Returns null, and applies nothing, if the
   /// entries are much work or need the disk.
-  public @Nullable Batch maybeApplyAtOnce(List<Entry> entries) {
+  public @Nullable Batch maybeApplyAtOnce(List<Entry> entries, ResponseBudgets budgets) {
     if (entries.size() > MAX_ENTRIES_AT_ONCE || Entry.sizeOf(entries) > MAX_BYTES_AT_ONCE) {
       return null;
     }
     Cluster before = cluster;
     try {
-      return apply(entries, kv::applyAtOnce);
+      return applyBy(entries, committed -> kv.applyAtOnce(committed, budgets));
     } catch (WouldWaitException _) {
       cluster = before;
       return null;
     }
   }
 
-  private Batch apply(List<Entry> entries, Function<List<Committed>, AppliedBatch> stateMachine) {
+  private Batch applyBy(List<Entry> entries, Function<List<Committed>, AppliedBatch> stateMachine) {
     var pass = new Pass();
     var committed = new ArrayList<Committed>(entries.size());
     for (Entry entry : entries) {

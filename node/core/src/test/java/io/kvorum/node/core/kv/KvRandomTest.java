@@ -10,6 +10,7 @@ import io.kvorum.node.core.kv.apply.ApplyBounds;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.Compaction;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.apply.ResponseBudgets;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
@@ -183,7 +184,7 @@ final class KvRandomTest {
   /// Applies as a member does: at once if possible. A rejected attempt must leave no trace.
   private static AppliedBatch apply(KvStateMachine kv, List<Committed> batch) {
     try {
-      return kv.applyAtOnce(batch);
+      return kv.applyAtOnce(batch, ResponseBudgets.NONE);
     } catch (WouldWaitException _) {
       return kv.apply(batch);
     }

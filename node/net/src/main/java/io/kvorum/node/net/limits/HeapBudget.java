@@ -18,12 +18,12 @@ public record HeapBudget(long heapBytes) {
   /// With the young generation. The clients' pool is half of the rest.
   private static final long OWN_BYTES = 46 << 20;
 
-  /// Entries, the write to the store, events, responses, and responses that wait for their loop.
-  private static final int APPLY_PARTS = 5;
+  /// Entries, the write to the store, events, and the responses that are not in the clients' pool.
+  private static final int APPLY_PARTS = 4;
 
   private static final int RAFT_PARTS = 3;
 
-  /// With a larger part of applying, the rows would not fit in the heap of a member with 256Mi.
+  /// This limit on a part of applying lets the rows fit in the heap of a member with 256Mi.
   private static final int MIN_HEAP_PER_APPLY_PART = 29;
 
   private static final long TOKEN_BYTES = 300;

@@ -14,7 +14,7 @@ final class HeapBudgetTest {
               HeapBudget.withOverrun(parts.clientBytes())
                   + parts.accountBytes()
                   + parts.raftBytes()
-                  + 5 * parts.applyBytes())
+                  + 4 * parts.applyBytes())
           .isLessThan(heap);
       assertThat(parts.clientBytes()).isGreaterThanOrEqualTo(4 * request);
       assertThat(parts.raftBytes()).isGreaterThanOrEqualTo(request);
@@ -43,6 +43,6 @@ final class HeapBudgetTest {
 
     assertThat(HeapBudget.Holder.values())
         .extracting(holder -> budget.bytesOf(holder, RequestLimit.MIN_BYTES) >> 20)
-        .containsExactly(12L, 48L, 42L, 42L, 24L, 33L, 4L, 16L, 55L, 5L, 42L);
+        .containsExactly(12L, 48L, 42L, 42L, 24L, 33L, 4L, 16L, 44L, 5L, 42L);
   }
 }

@@ -3,6 +3,8 @@ package io.kvorum.node.server.api;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.ResponseBudget;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.proto.etcd.ResponseHeader;
@@ -41,6 +43,15 @@ public abstract class UnaryCall<T> extends PendingCall {
     }
   }
 
+  /// Takes over a call, with its permit.
+  protected UnaryCall(UnaryCall<T> call) {
+    super(call.eventLoop());
+    backend = call.backend;
+    scope = call.scope;
+    client = call.client;
+    memory = call.memory;
+  }
+
   /// Whose turn the call takes.
   public Flow flow() {
     return memory.flow();
@@ -69,7 +80,6 @@ public abstract class UnaryCall<T> extends PendingCall {
         fail(ApiErrors.of(rejected));
       }
       case Answer.Applied(Outcome.Failure failure) -> fail(ApiErrors.of(failure));
-      case Answer.Applied(Outcome.ResponseOmitted _) -> fail(ApiError.ANSWER_LEFT_OUT);
       case Answer.Applied _,
           Answer.ReadReady _,
           Answer.MembersChanged _,
@@ -92,11 +102,19 @@ public abstract class UnaryCall<T> extends PendingCall {
     return readDeadlineNanos != 0 && isOpen() && System.nanoTime() - readDeadlineNanos < 0;
   }
 
-  /// Tells a write that the newest view is that of its batch. It runs on the apply stage.
-  public void applied() {}
+  /// The memory for the response to its write; null if it has none of its own. It runs on the apply
+  /// stage, before each attempt at the write.
+  public @Nullable ResponseBudget budgetFor(byte[] entry) {
+    return null;
+  }
 
-  /// Tells a write its log entry, just before its answer.
-  public void proposedAs(byte[] entry) {}
+  /// Answers a write that was applied without its response.
+  ///
+  /// @param view that of the write's batch; the call takes it over
+  public void respondLate(byte[] entry, Outcome.ResponseOmitted applied, ReadView view) {
+    view.close();
+    fail(ApiError.ANSWER_LEFT_OUT);
+  }
 
   /// Answers the call from outside the stages, on the current thread.
   public final void completeWith(Answer answer) {

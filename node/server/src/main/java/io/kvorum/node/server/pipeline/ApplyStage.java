@@ -1,6 +1,7 @@
 package io.kvorum.node.server.pipeline;
 
 import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.apply.ResponseBudgets;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.ReadView;
@@ -201,7 +202,7 @@ public final class ApplyStage {
         long start = System.nanoTime();
         boolean isSample = batchesAtOnce++ % BATCHES_PER_SAMPLE == 0;
         long cpuBefore = isSample ? THREADS.getCurrentThreadCpuTime() : 0;
-        EntryApplier.Batch batch = applier.maybeApplyAtOnce(entries.entries());
+        EntryApplier.Batch batch = applier.maybeApplyAtOnce(entries.entries(), budgetsOf(entries));
         if (batch != null) {
           announce(entries, batch, start);
         }
@@ -275,10 +276,10 @@ public final class ApplyStage {
       case ApplyWork.Entries first -> {
         int until = endOfBatch(works, from);
         List<ApplyWork> parts = works.subList(from, until);
-        List<Entry> entries = parts.size() == 1 ? first.entries() : merged(parts);
+        ApplyWork.Entries all = parts.size() == 1 ? first : merged(parts);
         long start = System.nanoTime();
-        EntryApplier.Batch batch = applier.apply(entries);
-        announce(new ApplyWork.Entries(entries, takeCallers(parts)), batch, start);
+        EntryApplier.Batch batch = applier.apply(all.entries(), budgetsOf(all));
+        announce(new ApplyWork.Entries(all.entries(), takeCallers(parts)), batch, start);
         yield until;
       }
       case ApplyWork.Reads reads -> {
@@ -310,14 +311,21 @@ public final class ApplyStage {
     return until;
   }
 
-  private static List<Entry> merged(List<ApplyWork> works) {
+  private static ApplyWork.Entries merged(List<ApplyWork> works) {
     var entries = new ArrayList<Entry>();
+    var callers = new ArrayList<@Nullable Caller>();
     for (ApplyWork work : works) {
       if (work instanceof ApplyWork.Entries part) {
         entries.addAll(part.entries());
+        callers.addAll(part.callers());
       }
     }
-    return entries;
+    return new ApplyWork.Entries(entries, callers);
+  }
+
+  private static ResponseBudgets budgetsOf(ApplyWork.Entries work) {
+    return position ->
+        work.callers().get(position) instanceof PendingCall call ? call.responseBudget() : null;
   }
 
   private List<@Nullable Caller> takeCallers(List<ApplyWork> works) {
@@ -347,6 +355,9 @@ public final class ApplyStage {
       if (caller instanceof PendingCall call) {
         call.stored(
             batch.applied().writes().storedBytes(i), batch.applied().writes().copiedBytes(i));
+        if (answer instanceof Answer.Applied(Outcome.ResponseOmitted _)) {
+          call.responseOmitted();
+        }
       }
       if (caller != null) {
         answers.answer(caller, answer);

@@ -1,31 +1,19 @@
 package io.kvorum.node.server.pipeline;
 
 import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.kv.model.KeyValue;
-import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Caller;
-import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.transport.internals.CurrentExecutor;
-import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.limits.QueuedWork;
 import io.kvorum.node.transport.rpc.CallScope;
 import io.netty.util.concurrent.EventExecutor;
-import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /// A caller that is answered on its own event loop, together with that loop's other answers from
 /// the same batch.
 public abstract class PendingCall implements Caller {
-  /// A batch's responses are bounded, but batches may be applied faster than a loop answers them.
-  private static final long MAX_RESPONSE_BYTES = HeapBudget.OF_PROCESS.applyBytes();
-
-  private static final AtomicLong RESPONSE_BYTES = new AtomicLong();
-
   private final EventExecutor eventLoop;
-  private long responseBytes;
   private @Nullable Answer answer;
   private @Nullable QueuedWork queued;
 
@@ -41,6 +29,16 @@ public abstract class PendingCall implements Caller {
 
   /// Receives what its command has added to the store, before the answer and on a stage's thread.
   protected void stored(long bytes, long copied) {}
+
+  /// The memory for its command's response; null if it has none of its own. The apply stage asks
+  /// before each attempt at the command, perhaps after the call has timed out.
+  protected @Nullable ResponseBudget responseBudget() {
+    return null;
+  }
+
+  /// Learns that the response did not fit, before the answer and on the apply stage. The newest view
+  /// is still that of its batch.
+  protected void responseOmitted() {}
 
   /// Receives the answer to a request. From then on the call may make another request.
   protected abstract void answered(Answer answer);
@@ -75,45 +73,6 @@ public abstract class PendingCall implements Caller {
   void settle(Answer settled) {
     Invariant.check(answer == null, "a request is answered once");
     answer = settled;
-    if (settled instanceof Answer.Applied(Outcome.OperationSuccess done)) {
-      long bytes = bytes(done);
-      responseBytes = bytes > Permit.SMALL_BYTES ? bytes : 0;
-      if (responseBytes > 0 && RESPONSE_BYTES.addAndGet(responseBytes) > MAX_RESPONSE_BYTES) {
-        stopWaiting();
-        answer = new Answer.Applied(Outcome.ResponseOmitted.of(done));
-      }
-    }
-  }
-
-  /// The size of the keys and values in a response.
-  protected static long bytes(Outcome.OperationSuccess done) {
-    return switch (done) {
-      case Outcome.Ranged read -> bytes(read.result().kvs());
-      case Outcome.PutDone put -> put.previous() == null ? 0 : bytes(List.of(put.previous()));
-      case Outcome.Deleted deleted -> bytes(deleted.previous());
-      case Outcome.TxnDone txn -> {
-        long bytes = 0;
-        for (Outcome.OperationSuccess each : txn.responses()) {
-          bytes += bytes(each);
-        }
-        yield bytes;
-      }
-    };
-  }
-
-  private static long bytes(List<KeyValue> kvs) {
-    long bytes = 0;
-    for (KeyValue kv : kvs) {
-      bytes += ResponseBudget.OVERHEAD_BYTES + kv.key().length() + kv.value().heldBytes();
-    }
-    return bytes;
-  }
-
-  private void stopWaiting() {
-    if (responseBytes > 0) {
-      RESPONSE_BYTES.addAndGet(-responseBytes);
-      responseBytes = 0;
-    }
   }
 
   void complete() {
@@ -126,7 +85,6 @@ public abstract class PendingCall implements Caller {
       queued.close();
       queued = null;
     }
-    stopWaiting();
     answered(settled);
   }
 }

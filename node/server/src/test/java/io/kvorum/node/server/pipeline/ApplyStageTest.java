@@ -8,6 +8,8 @@ import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.EntryType;
@@ -103,6 +105,43 @@ final class ApplyStageTest implements StateObserver, MemberEvents {
 
     assertThat(answers).hasSize(2).hasOnlyElementsOfType(Answer.TimedOut.class);
     assertThat(stage.appliedIndex()).isEqualTo(1);
+  }
+
+  @Test
+  void response_thatItsCallerHasNoMemoryFor_isOmitted() throws Exception {
+    var heard = new CopyOnWriteArrayList<Object>();
+    var call =
+        new PendingCall() {
+          @Override
+          protected ResponseBudget responseBudget() {
+            return _ -> false;
+          }
+
+          @Override
+          protected void responseOmitted() {
+            heard.add("omitted");
+          }
+
+          @Override
+          protected void answered(Answer answer) {
+            heard.add(answer);
+          }
+        };
+    var swap = new Command.Put(Bytes.utf8("key"), Bytes.utf8("value"), 0, true, false, false);
+    for (Caller caller : List.of(caller(1, false), call)) {
+      var entry = new Entry(1, ++index, EntryType.COMMAND, CommandCodec.encode(index, swap));
+      stage.accept(new ApplyWork.Entries(List.of(entry), List.of(caller)));
+    }
+    // Both entries wait behind the refresh, and become one batch.
+    stage.refresh(() -> {});
+    loop.submit(stage::flush).get();
+
+    stage.start();
+    stage.close();
+    var _ = loop.parent().shutdownGracefully(0, 0, TimeUnit.SECONDS);
+
+    assertThat(heard)
+        .containsExactly("omitted", new Answer.Applied(new Outcome.ResponseOmitted(3, 2)));
   }
 
   /// Passes in a few writes, each with a read behind it, and goes on when the last is answered.

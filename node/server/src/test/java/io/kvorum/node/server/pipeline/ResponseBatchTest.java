@@ -2,22 +2,14 @@ package io.kvorum.node.server.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.core.kv.model.Bytes;
-import io.kvorum.node.core.kv.model.KeyValue;
-import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.replica.Answer;
-import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.transport.port.LoopRounds;
 import io.netty.channel.EventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.local.LocalIoHandler;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -68,31 +60,5 @@ final class ResponseBatchTest {
       }
       unanswered.countDown();
     }
-  }
-
-  @Test
-  void responsesThatPileUp_areLeftOut_untilTheLoopCatchesUp() {
-    var kv = new KeyValue(Bytes.EMPTY, 1, 1, 1, 0, Bytes.utf8("v".repeat(1 << 20)));
-    int mebibytes = (int) ((HeapBudget.OF_PROCESS.applyBytes() * 2 / 3) >> 20);
-    var large =
-        new Answer.Applied(new Outcome.Deleted(7, mebibytes, Collections.nCopies(mebibytes, kv)));
-    var leftOut = new ArrayList<Boolean>();
-    var batch = new ResponseBatch((_, _) -> {});
-
-    for (int calls : List.of(2, 1)) {
-      for (int i = 0; i < calls; i++) {
-        batch.answer(
-            new PendingCall() {
-              @Override
-              protected void answered(Answer answer) {
-                leftOut.add(answer.equals(new Answer.Applied(new Outcome.ResponseOmitted(7, 6))));
-              }
-            },
-            large);
-      }
-      batch.flush();
-    }
-
-    assertThat(leftOut).containsExactly(false, true, false);
   }
 }

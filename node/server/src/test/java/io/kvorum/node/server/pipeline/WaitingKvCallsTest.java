@@ -8,6 +8,7 @@ import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.apply.AppliedBatch;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.apply.ResponseBudgets;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Bytes;
@@ -32,9 +33,7 @@ import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.rpc.CallScope;
-import io.kvorum.testkit.Await;
 import java.lang.reflect.Proxy;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -71,7 +70,6 @@ final class WaitingKvCallsTest {
                     case "counters" -> new MemberCounters();
                     case "pageCounts" -> new PageCounts();
                     case "slowReaders" -> readers;
-                    case "memory" -> memory;
                     case "submit" -> proposed.add((Request.Proposal) arguments[0]);
                     default -> throw new UnsupportedOperationException(method.getName());
                   });
@@ -93,9 +91,12 @@ final class WaitingKvCallsTest {
 
   @BeforeEach
   void fill() {
-    apply(
-        CommandCodec.encode(1, Command.Put.of(Bytes.utf8("k"), Bytes.wrap(new byte[VALUE_BYTES]))));
+    fillKey();
     others.forceAcquire(memory.capacity());
+  }
+
+  private void fillKey() {
+    apply(Command.Put.of(Bytes.utf8("k"), Bytes.wrap(new byte[VALUE_BYTES])));
   }
 
   @AfterEach
@@ -106,7 +107,7 @@ final class WaitingKvCallsTest {
   @Test
   void lateResponse_outlastsACompaction() {
     Client<PutResponse> client = swap();
-    apply(CommandCodec.encode(1, new Command.Compact(3)));
+    apply(new Command.Compact(3));
     others.close();
 
     assertThat(client.response)
@@ -116,49 +117,131 @@ final class WaitingKvCallsTest {
 
   @Test
   void cancelledLateResponse_holdsNothing() {
-    swap().onCancel.run();
+    swap().cancel();
 
     assertThat(memory.usage().waiting()).isZero();
     assertThat(views).noneMatch(ReadView::maybeRetain);
   }
 
   @Test
-  void cancelledWrite_stopsWaitingForMemory() {
+  void writeThatIsCancelledBeforeItsAnswer_holdsNothing() {
+    Client<PutResponse> client = put(0);
+    Runnable answer = applyProposed();
+    client.cancel();
+    answer.run();
+
+    assertThat(memory.usage().waiting()).isZero();
+    assertThat(views).noneMatch(ReadView::maybeRetain);
+  }
+
+  @Test
+  void deletion_isApplied_andThenWaitsForMemory() {
     var client = new Client<DeleteRangeResponse>();
     var request =
         DeleteRangeRequest.newBuilder().setKey(KEY).setRangeEnd(KEY.concat(KEY)).setPrevKv(true);
     inCall(() -> service.deleteRange(request.build(), client));
-    Await.until("the write waits", Duration.ofMinutes(2), () -> memory.usage().waiting() == 1);
-    client.onCancel.run();
+    applyProposed().run();
+    assertThat(memory.usage().waiting()).isOne();
+    others.close();
 
-    assertThat(memory.usage().waiting()).isZero();
+    assertThat(client.response)
+        .isCompletedWithValueMatching(done -> done.getPrevKvs(0).getValue().size() == VALUE_BYTES);
+  }
+
+  @Test
+  void responseOfItsRequestsSize_doesNotWait() {
+    Client<PutResponse> client = put(VALUE_BYTES);
+    applyProposed().run();
+
+    assertThat(client.response)
+        .isCompletedWithValueMatching(put -> put.getPrevKv().getValue().size() == VALUE_BYTES);
+  }
+
+  @Test
+  void responsesThatPileUp_areOmitted_untilTheLoopCatchesUp() {
+    others.shrinkTo(memory.capacity() - VALUE_BYTES * 3 / 2);
+    Client<PutResponse> first = put(0);
+    Runnable answerFirst = applyProposed();
+    fillKey();
+    Client<PutResponse> second = put(0);
+    applyProposed().run();
+    assertThat(second.response).isNotDone();
+
+    answerFirst.run();
+
+    assertThat(List.of(first.response, second.response))
+        .allSatisfy(each ->
+            assertThat(each)
+                .isCompletedWithValueMatching(put ->
+                    put.getPrevKv().getValue().size() == VALUE_BYTES));
+    assertThat(memory.usage().reserved()).isEqualTo(memory.capacity() - VALUE_BYTES * 3 / 2);
+  }
+
+  @Test
+  void responseThatItsOwnBatchHasCompacted_saysThatTheWriteWasApplied() {
+    Client<PutResponse> client = put(0);
+    applyProposed(new Command.Compact(3)).run();
+
+    assertThat(client.response.exceptionNow()).hasMessageContaining("the request was applied");
+    assertThat(views).noneMatch(ReadView::maybeRetain);
   }
 
   private Client<PutResponse> swap() {
-    var client = new Client<PutResponse>();
-    inCall(() -> service.put(PutRequest.newBuilder().setKey(KEY).setPrevKv(true).build(), client));
-    Outcome outcome = apply(proposed.getFirst().command());
-    var call = (PendingCall) proposed.getFirst().caller();
-    call.stored(0, 0);
-    call.answered(new Answer.Applied(outcome));
+    Client<PutResponse> client = put(0);
+    applyProposed().run();
     assertThat(client.response).isNotDone();
     return client;
+  }
+
+  private Client<PutResponse> put(int valueBytes) {
+    var client = new Client<PutResponse>();
+    var request =
+        PutRequest.newBuilder()
+            .setKey(KEY)
+            .setValue(ByteString.copyFrom(new byte[valueBytes]))
+            .setPrevKv(true);
+    inCall(() -> service.put(request.build(), client));
+    return client;
+  }
+
+  /// Applies the oldest proposal in one batch with these commands, and returns what answers it.
+  private Runnable applyProposed(Command... following) {
+    Request.Proposal proposal = proposed.removeFirst();
+    var call = (PendingCall) proposal.caller();
+    Outcome outcome = apply(proposal.command(), _ -> call.responseBudget());
+    for (Command command : following) {
+      apply(command);
+    }
+    if (outcome instanceof Outcome.ResponseOmitted) {
+      call.responseOmitted();
+    }
+    return () -> call.answered(new Answer.Applied(outcome));
   }
 
   private void inCall(Runnable handler) {
     CallScope.withoutCancellation(memory.own()).context().run(handler);
   }
 
-  private Outcome apply(byte[] entry) {
+  private void apply(Command command) {
+    var _ = apply(CommandCodec.encode(1, command), ResponseBudgets.NONE);
+  }
+
+  private Outcome apply(byte[] entry, ResponseBudgets budgets) {
     AppliedBatch applied =
-        kv.apply(List.of(new Committed.CommandEntry(kv.appliedIndex() + 1, 1, entry)));
+        kv.apply(List.of(new Committed.CommandEntry(kv.appliedIndex() + 1, 1, entry)), budgets);
     applied.view().close();
     return applied.outcomes().getFirst();
   }
 
   private static final class Client<T> extends ServerCallStreamObserver<T> {
     final CompletableFuture<T> response = new CompletableFuture<>();
-    Runnable onCancel = () -> {};
+    private Runnable onCancel = () -> {};
+    private boolean isCancelled;
+
+    void cancel() {
+      isCancelled = true;
+      onCancel.run();
+    }
 
     @Override
     public void onNext(T value) {
@@ -177,7 +260,7 @@ final class WaitingKvCallsTest {
 
     @Override
     public boolean isCancelled() {
-      return false;
+      return isCancelled;
     }
 
     @Override

@@ -9,7 +9,8 @@ import io.kvorum.node.core.kv.store.Rows;
 /// @param writeBytes the approximate size of one write to the store; a command that changes more is
 ///   written in parts
 /// @param eventBytes the limit for a batch's events; beyond it, watchers read them from history
-/// @param answerBytes the limit for a batch's responses; a response beyond it is omitted
+/// @param answerBytes the limit for those responses of a batch that have no [ResponseBudgets]; a
+///   response beyond it is omitted
 /// @param inlineBytes the largest value that is copied into LIVE, where a range reads it faster
 /// @param cacheBytes the capacity of [RecentVersions]
 public record ApplyBounds(

@@ -51,8 +51,11 @@ final class CommandApplier implements Access.Leases {
   private AppliedState state;
   private Accounts accounts;
 
-  /// The memory left for responses.
+  /// The memory left for the responses that have no budget of their own.
   private long answerBytes;
+
+  /// That of the entry that is being applied, if it has one.
+  private @Nullable ResponseBudget callersBudget;
 
   CommandApplier(
       Workspace workspace,
@@ -81,7 +84,7 @@ final class CommandApplier implements Access.Leases {
     return List.copyOf(alarms);
   }
 
-  List<Outcome> apply(List<Committed> batch, RecentRevisions revisions) {
+  List<Outcome> apply(List<Committed> batch, ResponseBudgets budgets, RecentRevisions revisions) {
     var outcomes = new ArrayList<Outcome>(batch.size());
     workspace.writeCounts.storedBytes = new long[batch.size()];
     workspace.writeCounts.copiedBytes = new long[batch.size()];
@@ -97,6 +100,7 @@ final class CommandApplier implements Access.Leases {
           state.appliedIndex());
       long before = workspace.addedBytes();
       workspace.writeCounts.copiedByEntry = 0;
+      callersBudget = budgets.of(outcomes.size());
       outcomes.add(apply(entry));
       workspace.writeCounts.copiedBytes[outcomes.size() - 1] = workspace.writeCounts.copiedByEntry;
       workspace.writeCounts.storedBytes[outcomes.size() - 1] = workspace.addedBytes() - before;
@@ -326,13 +330,17 @@ final class CommandApplier implements Access.Leases {
     return done(write, write.txn(txn));
   }
 
-  /// A response of about a small entry's size always fits, whatever the batch's others have taken.
   private TxnWrite write(Committed.CommandEntry entry) {
+    return new TxnWrite(
+        workspace, state, entry, callersBudget != null ? callersBudget : sharedBudget(entry), null);
+  }
+
+  /// A response of about a small entry's size always fits, whatever the batch's others have taken.
+  private ResponseBudget sharedBudget(Committed.CommandEntry entry) {
     long[] own = {
       Math.min(entry.data().length, SMALL_ENTRY_BYTES) + 2L * ResponseBudget.OVERHEAD_BYTES
     };
-    return new TxnWrite(
-        workspace, state, entry, bytes -> room.tryAcquire(bytes) || (own[0] -= bytes) >= 0, null);
+    return bytes -> room.tryAcquire(bytes) || (own[0] -= bytes) >= 0;
   }
 
   private boolean maybeReserveQuota(long bytes) {

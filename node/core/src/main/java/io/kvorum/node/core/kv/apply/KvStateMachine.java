@@ -136,12 +136,17 @@ public final class KvStateMachine {
     return new ReadView(store.snapshot(), state, facts, counts, readAhead.recent.view());
   }
 
+  /// Applies entries for which no caller has memory.
+  public AppliedBatch apply(List<Committed> batch) {
+    return apply(batch, ResponseBudgets.NONE);
+  }
+
   /// Applies consecutive entries, in one atomic write unless they change too much. The batch may
   /// begin with entries that are already applied.
-  public AppliedBatch apply(List<Committed> batch) {
+  public AppliedBatch apply(List<Committed> batch, ResponseBudgets budgets) {
     Workspace workspace = workspace();
     var applier = new CommandApplier(workspace, state, alarms, accounts, bounds.answerBytes());
-    List<Outcome> outcomes = applier.apply(batch, revisions);
+    List<Outcome> outcomes = applier.apply(batch, budgets, revisions);
     if (applier.state().appliedIndex() > state.appliedIndex()) {
       commit(workspace, applier);
     }
@@ -151,12 +156,12 @@ public final class KvStateMachine {
   /// Like `apply`, but only if that is little work and needs nothing from the disk.
   ///
   /// @throws WouldWaitException otherwise; nothing is applied then
-  public AppliedBatch applyAtOnce(List<Committed> batch) {
+  public AppliedBatch applyAtOnce(List<Committed> batch, ResponseBudgets budgets) {
     Workspace workspace = workspace();
     workspace.neverWait();
 
     var applier = new CommandApplier(workspace, state, alarms, accounts, bounds.answerBytes());
-    List<Outcome> outcomes = applier.apply(batch, revisions);
+    List<Outcome> outcomes = applier.apply(batch, budgets, revisions);
     if (applier.state().appliedIndex() > state.appliedIndex()) {
       workspace.commitAtOnce(applier.state());
       adopt(workspace, applier);

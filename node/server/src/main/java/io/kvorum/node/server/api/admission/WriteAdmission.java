@@ -10,9 +10,9 @@ import io.kvorum.node.core.kv.model.AuthRejection;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.CommandCheck;
 import io.kvorum.node.core.kv.model.Identity;
-import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.Quota;
+import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.kv.model.TxnWork;
 import io.kvorum.node.core.kv.model.V2Command;
@@ -34,7 +34,6 @@ import io.kvorum.node.server.pipeline.scheduling.WriteScheduler;
 import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.QueuedWork;
-import io.kvorum.node.transport.limits.Upload;
 import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.CallAudit;
@@ -92,8 +91,6 @@ public final class WriteAdmission {
     CHECKING,
     /// It waits for a reader thread, for a [DryRun] or because its cost needs the disk.
     MEASURING,
-    /// It waits for the memory of its response.
-    RESERVING,
     /// It waits for its turn in the [WriteScheduler].
     QUEUED,
     /// Raft has it, and will answer once.
@@ -104,8 +101,7 @@ public final class WriteAdmission {
       return switch (this) {
         case CHECKING -> before == PROPOSED;
         case MEASURING -> before == CHECKING;
-        case RESERVING -> before == MEASURING;
-        case QUEUED -> before == CHECKING || before == RESERVING || before == PROPOSED;
+        case QUEUED -> before == CHECKING || before == MEASURING || before == PROPOSED;
         case PROPOSED -> before == QUEUED;
         case ANSWERED -> before != ANSWERED;
       };
@@ -205,6 +201,9 @@ public final class WriteAdmission {
 
     private WriteScheduler.@Nullable Ticket<Write> ticket;
     private @Nullable QueuedWork queued;
+
+    /// Retained if the response was omitted. A later view may have compacted what the write saw.
+    private @Nullable ReadView viewOfBatch;
 
     /// Whether the entry names no caller, because auth was disabled.
     private boolean isUnnamed;
@@ -334,24 +333,12 @@ public final class WriteAdmission {
           fail(ApiError.DELETION_TOO_LARGE);
         } else {
           estimate(command, view);
-          reserve(
-              command instanceof Operation operation
-                  ? Upload.COPIES * DryRun.responseBytes(backend, view, operation)
-                  : 0);
+          enqueueIfOpen();
         }
       }
     }
 
-    private void reserve(long bytes) {
-      enter(State.RESERVING);
-      if (call.memory.tryAcquire(bytes)) {
-        reserved();
-      } else {
-        call.memory.await(bytes, this::reserved, () -> fail(ApiError.TOO_MANY_REQUESTS));
-      }
-    }
-
-    private void reserved() {
+    private void enqueueIfOpen() {
       if (!maybeAbandon()) {
         enqueue();
       }
@@ -361,7 +348,7 @@ public final class WriteAdmission {
       queued = call.scope.maybeQueue(entry.length);
       if (queued == null) {
         if (mayWait()) {
-          call.scope.connection().retry(this::reserved);
+          call.scope.connection().retry(this::enqueueIfOpen);
         } else {
           answer(new Answer.TooManyRequests());
         }
@@ -416,7 +403,16 @@ public final class WriteAdmission {
     protected void stored(long bytes, long copied) {
       copiedBytes = copied;
       storedBytes = bytes;
-      call.applied();
+    }
+
+    @Override
+    protected @Nullable ResponseBudget responseBudget() {
+      return call.budgetFor(entry);
+    }
+
+    @Override
+    protected void responseOmitted() {
+      viewOfBatch = backend.retainView();
     }
 
     @Override
@@ -434,7 +430,6 @@ public final class WriteAdmission {
           && reason == AuthRejection.USER_EMPTY
           && backend.accounts().enabled()) {
         enter(State.CHECKING);
-        call.memory.release();
         identify(CommandCodec.decode(entry));
       } else {
         answer(answer);
@@ -450,8 +445,11 @@ public final class WriteAdmission {
     private void answer(Answer answer) {
       enter(State.ANSWERED);
       audit.answered(entry, answer);
-      call.proposedAs(entry);
-      call.completeWith(answer);
+      if (answer instanceof Answer.Applied(Outcome.ResponseOmitted applied)) {
+        call.respondLate(entry, applied, Objects.requireNonNull(viewOfBatch));
+      } else {
+        call.completeWith(answer);
+      }
     }
 
     void fail(ApiError error) {

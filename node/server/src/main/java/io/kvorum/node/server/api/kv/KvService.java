@@ -13,7 +13,6 @@ import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.AuthRejection;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.CommandCheck;
-import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.ResponseBudget;
@@ -149,7 +148,7 @@ public final class KvService implements BindableService {
     Command.Put command = CommandReader.put(request);
     propose(
         command,
-        new Writing<>(backend, CallScope.current(), command, client) {
+        new WriteCall<>(backend, CallScope.current(), command, client) {
           @Override
           PutResponse response(Outcome.Success success) {
             if (success instanceof Outcome.PutDone done) {
@@ -164,7 +163,7 @@ public final class KvService implements BindableService {
     Command.DeleteRange command = CommandReader.delete(request);
     propose(
         command,
-        new Writing<>(backend, CallScope.current(), command, client) {
+        new WriteCall<>(backend, CallScope.current(), command, client) {
           @Override
           DeleteRangeResponse response(Outcome.Success success) {
             if (success instanceof Outcome.Deleted done) {
@@ -190,7 +189,7 @@ public final class KvService implements BindableService {
     } else {
       propose(
           command,
-          new Writing<>(backend, CallScope.current(), command, client) {
+          new WriteCall<>(backend, CallScope.current(), command, client) {
             @Override
             TxnResponse response(Outcome.Success success) {
               return txnResponse(this, success);
@@ -289,95 +288,6 @@ public final class KvService implements BindableService {
             respond(CompactionResponse.newBuilder().setHeader(header(backend.revision())).build());
           }
         });
-  }
-
-  /// A call that responds once its command is applied.
-  private abstract static class Writing<T> extends UnaryCall<T> {
-    private final long beganNanos = System.nanoTime();
-
-    /// Null if the response is small, or for a caller in this process, which no cancellation
-    /// reaches.
-    private final @Nullable LateResponse<T> late;
-
-    Writing(Backend backend, CallScope scope, Operation write, StreamObserver<T> client) {
-      super(backend, scope, client);
-      late =
-          client instanceof ServerCallStreamObserver && LateResponse.returnsKeys(write)
-              ? new LateResponse<>(backend, scope, client, this::response)
-              : null;
-      if (late != null) {
-        ((ServerCallStreamObserver<T>) client).setOnCancelHandler(this::end);
-      }
-    }
-
-    private void end() {
-      memory.close();
-      if (late != null) {
-        late.cancelled();
-        late.releaseView();
-      }
-    }
-
-    @Override
-    public void applied() {
-      if (late != null) {
-        late.keepView();
-      }
-    }
-
-    @Override
-    public void fail(ApiError error) {
-      end();
-      super.fail(error);
-    }
-
-    @Override
-    protected void answered(Answer answer) {
-      if (late != null
-          && answer instanceof Answer.Applied(Outcome outcome)
-          && withinMemory(late, outcome) instanceof Outcome.ResponseOmitted leftOut) {
-        late.send(leftOut);
-        memory.close();
-      } else {
-        super.answered(answer);
-      }
-    }
-
-    @Override
-    public void proposedAs(byte[] entry) {
-      if (late != null) {
-        late.proposedAs(entry);
-      }
-    }
-
-    private Outcome withinMemory(LateResponse<T> later, Outcome outcome) {
-      if (outcome instanceof Outcome.OperationSuccess done) {
-        long bytes = bytes(done);
-        // After a dry run the memory is reserved already.
-        boolean fits =
-            bytes <= Math.max(Permit.SMALL_BYTES, memory.needed())
-                || memory.isUnused()
-                || bytes <= later.prepaidBytes()
-                || memory.acquireIfFree(bytes);
-        return fits ? done : Outcome.ResponseOmitted.of(done);
-      }
-      return outcome;
-    }
-
-    abstract T response(Outcome.Success success);
-
-    @Override
-    protected void succeeded(Answer answer) {
-      if (answer instanceof Answer.Applied(Outcome.Success success)) {
-        if (late != null) {
-          late.releaseView();
-        }
-        respond(response(success));
-        backend.counters().writesAnswered.took(System.nanoTime() - beganNanos);
-      } else {
-        throw Invariant.unreachable("a command is answered by its outcome");
-      }
-    }
   }
 
   private void propose(Command command, UnaryCall<?> call) {

@@ -1,6 +1,5 @@
 package io.kvorum.node.server.api.kv;
 
-import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.AuthRejection;
@@ -12,60 +11,32 @@ import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.model.TxnWork;
 import io.kvorum.node.core.kv.read.PastWrite;
 import io.kvorum.node.core.kv.read.ReadView;
-import io.kvorum.node.server.api.Backend;
-import io.kvorum.node.transport.limits.Upload;
 import io.kvorum.node.transport.rpc.ApiError;
-import io.kvorum.node.transport.rpc.CallScope;
 import java.util.List;
-import java.util.Objects;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Answers a write whose response found no memory when it was applied. It waits like any read, and
 /// then reads the response from the history.
 final class LateResponse<T> extends ViewRead<T> {
-  private final Function<Outcome.Success, T> response;
-  private Outcome.@Nullable ResponseOmitted applied;
+  private final WriteCall<T> call;
+  private final Outcome.ResponseOmitted applied;
 
   /// The write waits in this form. Parsed, it can be many times as large.
-  private byte[] entry = {};
+  private final byte[] entry;
 
-  /// The view of the write's batch. A later one may have compacted what the write has seen.
+  /// The view of the write's batch; null once it is released.
   private @Nullable ReadView kept;
 
-  LateResponse(
-      Backend backend,
-      CallScope scope,
-      StreamObserver<T> client,
-      Function<Outcome.Success, T> response) {
-    super(backend, scope, client);
-    this.response = response;
+  /// Takes over the call and the view.
+  LateResponse(WriteCall<T> call, byte[] entry, Outcome.ResponseOmitted applied, ReadView view) {
+    super(call);
+    this.call = call;
+    this.entry = entry;
+    this.applied = applied;
+    kept = view;
   }
 
-  static boolean returnsKeys(Operation operation) {
-    return switch (operation) {
-      case RangeQuery _ -> true;
-      case Command.Put put -> put.previousWanted();
-      case Command.DeleteRange delete -> delete.previousWanted();
-      case Command.Txn txn -> returnsKeys(txn.failure()) || returnsKeys(txn.success());
-    };
-  }
-
-  private static boolean returnsKeys(List<Operation> branch) {
-    for (Operation operation : branch) {
-      if (returnsKeys(operation)) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  synchronized void keepView() {
-    releaseView();
-    kept = isOpen() ? backend.retainView() : null;
-  }
-
-  synchronized void releaseView() {
+  private synchronized void releaseView() {
     if (kept != null) {
       kept.close();
       kept = null;
@@ -82,26 +53,15 @@ final class LateResponse<T> extends ViewRead<T> {
     releaseView();
   }
 
-  /// Takes over the call.
-  void send(Outcome.ResponseOmitted leftOut) {
-    applied = leftOut;
-    start(true);
-  }
-
-  /// How much of the response fits in the memory of the request, whose copies are gone by now. If
-  /// it waited for more, it would wait behind requests that wait for this one to end.
-  long prepaidBytes() {
-    return (long) Upload.COPIES / 2 * requestBytes();
+  @Override
+  void cancelled() {
+    super.cancelled();
+    releaseView();
   }
 
   @Override
   protected int requestBytes() {
     return entry.length;
-  }
-
-  @Override
-  public void proposedAs(byte[] proposed) {
-    entry = proposed;
   }
 
   private Operation write() {
@@ -137,21 +97,17 @@ final class LateResponse<T> extends ViewRead<T> {
 
   @Override
   protected Outcome read(ReadView view, ResponseBudget room) {
-    long[] prepaid = {prepaidBytes()};
-    ResponseBudget budget = bytes -> (prepaid[0] -= bytes) >= 0 || room.tryAcquire(bytes);
-    return new PastWrite(
-            view, Objects.requireNonNull(applied), (from, range) -> range.read(from, budget))
-        .read(write());
+    return new PastWrite(view, applied, (from, range) -> range.read(from, room)).read(write());
   }
 
   @Override
   Outcome measure(ReadView view, ResponseScan scan) {
-    return new PastWrite(view, Objects.requireNonNull(applied), scan::measure).read(write());
+    return new PastWrite(view, applied, scan::measure).read(write());
   }
 
   @Override
   protected T response(Outcome.Success success) {
-    return response.apply(success);
+    return call.response(success);
   }
 
   /// Any other error would tell the client that nothing was written.

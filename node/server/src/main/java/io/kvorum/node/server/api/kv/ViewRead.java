@@ -75,12 +75,19 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     caller = backend.accounts().enabled() ? scope.credentials().caller() : null;
   }
 
+  /// Takes over an applied write, which passes on its cancellation. The write's caller is not checked
+  /// again, because its token may have expired since.
+  ViewRead(WriteCall<T> write) {
+    super(write);
+    caller = ClientIdentity.Known.NOBODY;
+  }
+
   @Override
   public boolean isOpen() {
     return !isCancelled && super.isOpen();
   }
 
-  final void cancelled() {
+  void cancelled() {
     isCancelled = true;
     memory.close();
     if (paced != null) {
