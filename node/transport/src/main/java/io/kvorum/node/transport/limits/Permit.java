@@ -1,6 +1,5 @@
 package io.kvorum.node.transport.limits;
 
-import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.transport.logging.Protection;
 import java.util.Objects;
 import java.util.Optional;
@@ -9,21 +8,17 @@ import org.jspecify.annotations.Nullable;
 
 /// The memory that one call, or one message of a stream, has reserved in [ClientMemory].
 ///
-/// It grows for a large message. If it cannot, the work drops what it has, waits for its turn and
-/// starts again. So no work holds memory while it waits.
+/// [#tryAcquire] grows it, [#await] gives it back and waits for a turn, and [#release] and [#close]
+/// give it back. So no work holds memory while it waits. A read of unknown size uses it through a
+/// [ReadBudget].
 ///
 /// One thread at a time does the work, and any thread may close the permit.
-public final class Permit implements ResponseBudget, AutoCloseable {
+public final class Permit implements AutoCloseable {
   /// Work up to this size takes nothing from the pool, and does not contend for its lock.
   public static final int SMALL_BYTES = 8 << 10;
 
-  private static final long MAX_STEP_BYTES = 1 << 20;
-
-  /// A larger read would delay other calls, and most clients would reject its response.
-  private static final long MAX_BYTES = 512 << 20;
-
-  /// Work of unknown size waits for this multiple of what it has needed so far.
-  private static final int GROWTH = 4;
+  /// Growing work doubles its memory, by at most this much, so that it seldom takes the lock.
+  static final long MAX_STEP_BYTES = 1 << 20;
 
   final ConnectionMemory connection;
   final Flow flow;
@@ -31,8 +26,6 @@ public final class Permit implements ResponseBudget, AutoCloseable {
 
   /// The size of the work so far.
   private long needed;
-
-  private long limit = Long.MAX_VALUE;
 
   /// The pool's lock guards changes of the fields below.
   private final AtomicLong granted = new AtomicLong();
@@ -58,12 +51,6 @@ public final class Permit implements ResponseBudget, AutoCloseable {
     this.memory = connection.memory;
   }
 
-  /// Rejects work beyond this size, even if there is memory for it.
-  public Permit upTo(long maxBytes) {
-    limit = maxBytes;
-    return this;
-  }
-
   public Flow flow() {
     return flow;
   }
@@ -72,14 +59,9 @@ public final class Permit implements ResponseBudget, AutoCloseable {
     return needed;
   }
 
-  public boolean exceededLimit() {
-    return needed > limit;
-  }
-
   /// Whether waiting is of no use, because the work would not fit even alone.
-  public boolean isTooLarge() {
-    return needed > MAX_BYTES
-        || (waitedForRoom ? needed > memory.largest() : memory.isEverTooLarge(needed));
+  boolean isTooLargeForPool() {
+    return waitedForRoom ? needed > memory.largest() : memory.isEverTooLarge(needed);
   }
 
   public boolean isWaiting() {
@@ -91,10 +73,14 @@ public final class Permit implements ResponseBudget, AutoCloseable {
     return wasGranted && needed == 0;
   }
 
-  @Override
+  /// Adds bytes to [#needed], and returns whether all of that is reserved.
   public boolean tryAcquire(long bytes) {
+    return tryAcquire(bytes, Long.MAX_VALUE);
+  }
+
+  boolean tryAcquire(long bytes, long limit) {
     needed += bytes;
-    if (needed > Math.min(MAX_BYTES, limit)) {
+    if (needed > limit) {
       return false;
     }
     long lacking = needed - granted.get();
@@ -143,27 +129,24 @@ public final class Permit implements ResponseBudget, AutoCloseable {
     });
   }
 
-  /// Like [#await], for work that has not fitted and whose whole size is unknown.
-  public void awaitMore(Runnable onGrant, @Nullable Runnable onDeadline) {
-    await(new Wait(needed, Math.max(GROWTH * needed, MAX_STEP_BYTES), onGrant, onDeadline));
-  }
-
   /// Gives back what it has, and waits for this many bytes, or for the most that one piece of work
   /// can get. One of the callbacks then runs on the connection's event loop, unless the permit or
   /// the connection is closed first.
   ///
   /// @param onDeadline runs after [ClientMemory#MAX_WAIT]; null to wait without a deadline
   public void await(long bytes, Runnable onGrant, @Nullable Runnable onDeadline) {
-    await(new Wait(0, bytes, onGrant, onDeadline));
+    await(0, bytes, onGrant, onDeadline);
   }
 
   /// Like [#await], for a message that is sent whole even if less was granted. It waits for all the
   /// bytes, up to three quarters of the room. An overrun would close slow clients.
   public void awaitWhole(long bytes, Runnable onGrant, @Nullable Runnable onDeadline) {
-    await(new Wait(Math.min(bytes, memory.room() / 4 * 3), bytes, onGrant, onDeadline));
+    await(Math.min(bytes, memory.room() / 4 * 3), bytes, onGrant, onDeadline);
   }
 
-  private void await(Wait next) {
+  /// @param leastBytes a smaller grant is of no use
+  void await(long leastBytes, long bytes, Runnable onGrant, @Nullable Runnable onDeadline) {
+    var next = new Wait(leastBytes, bytes, onGrant, onDeadline);
     needed = 0;
     isKnownToAccount = true;
     memory.change(() -> {
@@ -179,7 +162,7 @@ public final class Permit implements ResponseBudget, AutoCloseable {
 
   /// Resets the size of the work to 0, for another attempt. It releases its memory, unless that was
   /// granted after a wait.
-  public void restartWork() {
+  void restart() {
     needed = 0;
     if (!wasGranted) {
       returnToPool();

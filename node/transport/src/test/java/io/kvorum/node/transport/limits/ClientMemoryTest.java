@@ -132,8 +132,7 @@ final class ClientMemoryTest {
     crowd.connection.keep(CAPACITY);
     Permit large = new Client().connection.permit();
     assertThat(large.tryAcquire(8 * MEBIBYTE)).isFalse();
-    assertThat(large.isTooLarge()).isFalse();
-    large.awaitMore(() -> events.add("large"), null);
+    assertThat(new ReadBudget(large).maybeRetry(() -> events.add("large"), null)).isTrue();
     new Client().ask("light", MEBIBYTE);
     pass(Duration.ofSeconds(1));
     assertThat(events).containsExactly("light");
@@ -375,7 +374,7 @@ final class ClientMemoryTest {
     Client paused = new Client().send(14 * MEBIBYTE);
     Permit large = new Client().connection.permit();
     assertThat(large.tryAcquire(12 * MEBIBYTE)).isFalse();
-    large.awaitMore(() -> events.add("waiter"), null);
+    assertThat(new ReadBudget(large).maybeRetry(() -> events.add("waiter"), null)).isTrue();
     // The event loop gets no turn in this time.
     nowNanos += Duration.ofSeconds(30).toNanos();
     pass(Duration.ofSeconds(9));
@@ -475,7 +474,7 @@ final class ClientMemoryTest {
     pass(Duration.ZERO);
     Permit large = new Client().of("quiet").connection.permit();
     assertThat(large.tryAcquire(6 * MEBIBYTE)).isFalse();
-    large.awaitMore(() -> events.add("quiet"), null);
+    assertThat(new ReadBudget(large).maybeRetry(() -> events.add("quiet"), null)).isTrue();
 
     for (int second = 1; second < ClientMemory.MAX_WAIT.toSeconds(); second++) {
       pass(Duration.ofSeconds(1));

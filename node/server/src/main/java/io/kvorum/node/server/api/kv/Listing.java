@@ -7,6 +7,7 @@ import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.transport.limits.Permit;
+import io.kvorum.node.transport.limits.ReadBudget;
 import org.jspecify.annotations.Nullable;
 
 /// A client's position between two pages of a range. It retains the view that the pages come from,
@@ -24,17 +25,19 @@ final class Listing implements AutoCloseable {
   final long pausedNanos = System.nanoTime();
 
   private final Permit memory;
+  private final ReadBudget budget;
   private @Nullable RangePage ahead;
 
   /// Whether the next request has come, or the listing is closed.
   private boolean ended;
 
   /// Takes over a retained view, and a permit for the next page.
-  Listing(RangeQuery next, ReadView view, long beganNanos, Permit memory) {
+  Listing(RangeQuery next, ReadView view, long beganNanos, Permit memory, long maxPageBytes) {
     this.next = next;
     this.view = view;
     this.beganNanos = beganNanos;
     this.memory = memory;
+    budget = new ReadBudget(memory).upTo(maxPageBytes);
   }
 
   /// Whether a query asks for a later part of the same range at the same revision.
@@ -55,7 +58,7 @@ final class Listing implements AutoCloseable {
     if (ended) {
       return;
     }
-    RangePage page = RangePage.read(view, next, counts, memory);
+    RangePage page = RangePage.read(view, next, counts, budget);
     if (page.outcome() instanceof Outcome.Ranged) {
       ahead = page;
     } else {

@@ -7,7 +7,7 @@ import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.transport.limits.ClientMemory;
-import io.kvorum.node.transport.limits.Permit;
+import io.kvorum.node.transport.limits.ReadBudget;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,7 +74,7 @@ public final class Listings implements AutoCloseable {
   }
 
   /// Answers a range as the newest view would. It may wait, so it must not run on an event loop.
-  RangePage read(ReadView newest, RangeQuery asked, Permit room) {
+  RangePage read(ReadView newest, RangeQuery asked, ReadBudget room) {
     if (!isPage(asked, newest)) {
       return RangePage.read(newest, asked, counts, room);
     }
@@ -136,7 +136,7 @@ public final class Listings implements AutoCloseable {
     }
     Invariant.check(view.maybeRetain(), "a view is retained while it is read");
     var listing =
-        new Listing(next, view, beganNanos, memory.own().permit().upTo(memory.capacity() / 8));
+        new Listing(next, view, beganNanos, memory.own().permit(), memory.capacity() / 8);
     Listing dropped = add(listing, readAhead);
     if (dropped != null) {
       dropped.close();

@@ -13,7 +13,7 @@ import io.kvorum.node.core.kv.model.RangeResult;
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.server.api.Backend;
-import io.kvorum.node.transport.limits.Permit;
+import io.kvorum.node.transport.limits.ReadBudget;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.CallScope;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +62,7 @@ final class RangeCall extends ViewRead<EncodedRange> {
   }
 
   @Override
-  Outcome readSlowly(ReadView view, Permit room) {
+  Outcome readSlowly(ReadView view, ReadBudget room) {
     return keep(listings.read(view, query, room));
   }
 

@@ -14,7 +14,7 @@ import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.Readers;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.transport.internals.CurrentExecutor;
-import io.kvorum.node.transport.limits.Permit;
+import io.kvorum.node.transport.limits.ReadBudget;
 import io.kvorum.node.transport.port.LoopRounds;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.ApiErrors;
@@ -25,8 +25,8 @@ import io.netty.channel.EventLoop;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/// A read that runs once the view is fresh enough. Its response has a [Permit]. If that cannot
-/// grow, the read waits for its turn and starts again.
+/// A read that runs once the view is fresh enough. Its response has a [ReadBudget]. If that
+/// cannot grow, the read waits for its turn and starts again.
 ///
 /// This class alone chooses how the response is read and sent. A read begins at the top, and moves
 /// down when it meets the limit of its way:
@@ -51,6 +51,8 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
 
   /// A response up to this size is built whole while memory is ample, which takes one pass less.
   private static final long MAX_WHOLE_BYTES = 8 << 20;
+
+  private final ReadBudget budget = new ReadBudget(memory);
 
   /// Confined to the event loop.
   private @Nullable PacedResponse paced;
@@ -104,7 +106,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   protected abstract Outcome read(ReadView view, ResponseBudget room);
 
   /// Reads on a slow reader, which may wait.
-  Outcome readSlowly(ReadView view, Permit room) {
+  Outcome readSlowly(ReadView view, ReadBudget room) {
     return read(view, room);
   }
 
@@ -213,15 +215,15 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
       }
       // A single value is no larger than a request.
       Outcome outcome =
-          read(view, memory.upTo(rows <= 1 ? Long.MAX_VALUE : MAX_BYTES_ON_EVENT_LOOP));
-      if (memory.exceededLimit()) {
-        memory.restartWork();
+          read(view, budget.upTo(rows <= 1 ? Long.MAX_VALUE : MAX_BYTES_ON_EVENT_LOOP));
+      if (budget.exceededLimit()) {
+        budget.restart();
         return Place.SLOW_READER;
       }
       answer(outcome);
       return null;
     } catch (WouldWaitException _) {
-      memory.restartWork();
+      budget.restart();
       return Place.DISK_READER;
     }
   }
@@ -232,14 +234,14 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     }
     ResponseChunks chunks = scope.chunks();
     if (chunks == null) {
-      answer(readSlowly(view, memory.upTo(Long.MAX_VALUE)));
+      answer(readSlowly(view, budget.upTo(Long.MAX_VALUE)));
       return;
     }
     // The estimate saves building the start of a response that is then sent in chunks.
     Outcome whole =
         estimateBytes(view) > MAX_WHOLE_BYTES
             ? new Outcome.ResponseTooLarge()
-            : readSlowly(view, memory.upTo(scope.connection().affordable(MAX_WHOLE_BYTES)));
+            : readSlowly(view, budget.upTo(scope.connection().affordable(MAX_WHOLE_BYTES)));
     if (whole instanceof Outcome.ResponseTooLarge) {
       serveInChunks(view, chunks);
     } else {
@@ -264,8 +266,8 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   }
 
   private void serveInChunks(ReadView view, ResponseChunks out) {
-    memory.upTo(Long.MAX_VALUE).restartWork();
-    var scan = new ResponseScan(memory);
+    budget.upTo(Long.MAX_VALUE).restart();
+    var scan = new ResponseScan(budget);
     Outcome outcome = measure(view, scan);
     if (!(outcome instanceof Outcome.OperationSuccess success)) {
       answer(outcome);
@@ -291,10 +293,12 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
 
   private void answer(Outcome outcome) {
     switch (outcome) {
-      case Outcome.ResponseTooLarge _ when memory.isTooLarge() -> fail(ApiError.ANSWER_TOO_LARGE);
-      // A later view is as linearizable as this one.
-      case Outcome.ResponseTooLarge _ ->
-          memory.awaitMore(this::serveInTurn, () -> fail(ApiError.TOO_MANY_REQUESTS));
+      case Outcome.ResponseTooLarge _ -> {
+        // A later view is as linearizable as this one.
+        if (!budget.maybeRetry(this::serveInTurn, () -> fail(ApiError.TOO_MANY_REQUESTS))) {
+          fail(ApiError.ANSWER_TOO_LARGE);
+        }
+      }
       case Outcome.Failure failure -> fail(ApiErrors.of(failure));
       case Outcome.Success success -> {
         respond(response(success));

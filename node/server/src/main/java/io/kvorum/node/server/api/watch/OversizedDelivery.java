@@ -67,13 +67,11 @@ final class OversizedDelivery {
     if (at.maybeCollect(part, watcher.wantsPrevious())) {
       return true;
     }
-    if (at.memory.isTooLarge()) {
+    var _ = at.takeCollected();
+    if (!at.budget().maybeRetry(() -> responses.wake(watcher.stream()), null)) {
       Protection.RESPONSE_SIZE.record(at.memory.flow(), "a revision is too large for its watch");
       watchers.cancelAsCompacted(
           watcher, at.revision() + 1, CancelReason.OVERSIZED.text(at.revision()));
-    } else {
-      var _ = at.takeCollected();
-      at.memory.awaitMore(() -> responses.wake(watcher.stream()), null);
     }
     return false;
   }

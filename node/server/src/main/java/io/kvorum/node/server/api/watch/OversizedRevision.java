@@ -1,6 +1,7 @@
 package io.kvorum.node.server.api.watch;
 
 import io.kvorum.node.transport.limits.Permit;
+import io.kvorum.node.transport.limits.ReadBudget;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -50,11 +51,16 @@ final class OversizedRevision {
     sentFragments = true;
   }
 
+  ReadBudget budget() {
+    return new ReadBudget(memory);
+  }
+
   /// Returns false if the memory does not suffice.
   boolean maybeCollect(List<SharedEvent> part, boolean previousWanted) {
+    ReadBudget budget = budget();
     for (SharedEvent shared : part) {
       EncodedEvent event = shared.encoded(previousWanted);
-      if (!memory.tryAcquire(EVENT_BYTES + event.size())) {
+      if (!budget.tryAcquire(EVENT_BYTES + event.size())) {
         return false;
       }
       collected.add(event);

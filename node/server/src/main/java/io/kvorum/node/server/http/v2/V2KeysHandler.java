@@ -19,6 +19,7 @@ import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.http.HttpCall;
 import io.kvorum.node.transport.http.HttpReply;
 import io.kvorum.node.transport.limits.Permit;
+import io.kvorum.node.transport.limits.ReadBudget;
 import io.kvorum.node.transport.limits.Upload;
 import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.port.LoopRounds;
@@ -58,6 +59,8 @@ final class V2KeysHandler extends BufferedBody {
 
   /// The memory of a response or an event, or of a change until it is applied.
   private final Permit memory = reply.memory().permit();
+
+  private final ReadBudget budget = new ReadBudget(memory);
 
   private boolean watching;
   private boolean begun;
@@ -269,7 +272,7 @@ final class V2KeysHandler extends BufferedBody {
 
   private Outcome found(KeysRequest.Get get) {
     try (ReadView view = parts.backend().retainView()) {
-      return view.v2().get(get.path(), get.recursive(), parts.nanosNow().getAsLong(), memory);
+      return view.v2().get(get.path(), get.recursive(), parts.nanosNow().getAsLong(), budget);
     }
   }
 
@@ -283,10 +286,11 @@ final class V2KeysHandler extends BufferedBody {
         parts.counts().rejected(V2Event.Action.GET);
         reject(V2Error.of(rejected));
       }
-      case Outcome.ResponseTooLarge _ when memory.isTooLarge() ->
+      case Outcome.ResponseTooLarge _ -> {
+        if (!budget.maybeRetry(() -> get(get), () -> internal(ApiError.TOO_MANY_REQUESTS))) {
           internal(ApiError.ANSWER_TOO_LARGE);
-      case Outcome.ResponseTooLarge _ ->
-          memory.awaitMore(() -> get(get), () -> internal(ApiError.TOO_MANY_REQUESTS));
+        }
+      }
       case Outcome other -> reject(V2Error.internal(String.valueOf(other)));
     }
   }

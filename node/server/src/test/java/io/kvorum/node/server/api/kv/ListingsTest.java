@@ -19,6 +19,7 @@ import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.server.api.EncodedMarshaller;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.Permit;
+import io.kvorum.node.transport.limits.ReadBudget;
 import io.kvorum.testkit.Seeds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -72,7 +73,7 @@ final class ListingsTest {
     Outcome read(RangeQuery query) {
       Outcome expected = view.range(query, new PageCounts());
       try (Permit room = memory.own().permit()) {
-        RangePage page = listings.read(view, query, room);
+        RangePage page = listings.read(view, query, new ReadBudget(room));
         if (expected instanceof Outcome.Ranged(long revision, RangeResult result)) {
           var found = (Outcome.Ranged) page.outcome();
           var encoded =
