@@ -3,6 +3,7 @@ package io.kvorum.node.core.kv.apply;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.read.HistoryWalk;
@@ -43,13 +44,15 @@ public final class HistoryImport {
         AppliedState.read(store.latest()).equals(AppliedState.INITIAL),
         "an import begins with nothing");
     loader = store.newLoader();
+    var recent = new RecentVersions(BOUNDS.cacheBytes());
+    var readAhead = new ReadAhead(store, BOUNDS, recent, KeyRange.ALL);
     workspace =
         new Workspace(
             store,
             KeyCounts.read(store.latest()),
             AppliedState.INITIAL,
             BOUNDS,
-            new ReadAhead(store, BOUNDS, new RecentVersions(BOUNDS.cacheBytes())));
+            new Workspace.Lookups(recent, readAhead, KeyRange.ALL));
     workspace.loadInto(loader);
   }
 

@@ -4,6 +4,7 @@ import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.KeyFilter;
+import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.KeyCounts;
 import io.kvorum.node.core.kv.read.ReadView;
@@ -35,8 +36,10 @@ public final class KvStateMachine {
 
   private final KvStore store;
   private final ApplyBounds bounds;
+  private final RecentVersions recent;
   private final ReadAhead readAhead;
   private final RecentRevisions revisions = new RecentRevisions();
+  private volatile KeyFilter previousWanted = KeyRange.ALL;
   private AppliedState state;
   private List<Alarm> alarms;
   private KeyCounts counts;
@@ -45,7 +48,8 @@ public final class KvStateMachine {
   private KvStateMachine(KvStore store, ApplyBounds bounds, RecentVersions recent) {
     this.store = store;
     this.bounds = bounds;
-    readAhead = new ReadAhead(store, bounds, recent);
+    this.recent = recent;
+    readAhead = new ReadAhead(store, bounds, recent, key -> previousWanted.wants(key));
     KvStore.Reader reader = store.latest();
     state = AppliedState.read(reader);
     FeatureLevelException.check(state.featureLevel());
@@ -78,8 +82,8 @@ public final class KvStateMachine {
   /// Loads the state that replaces this one. It takes over the cache, whose memory only a
   /// collection could free. This state machine must not be used any more, but its views stay valid.
   public KvStateMachine replacedBy(KvStore next) {
-    readAhead.recent.clear();
-    return open(next, bounds, readAhead.recent);
+    recent.clear();
+    return open(next, bounds, recent);
   }
 
   private void finish(PartialEntry entry) {
@@ -90,7 +94,8 @@ public final class KvStateMachine {
   }
 
   private Workspace workspace() {
-    return new Workspace(store, counts, state, bounds, readAhead);
+    var lookups = new Workspace.Lookups(recent, readAhead, previousWanted);
+    return new Workspace(store, counts, state, bounds, lookups);
   }
 
   private void commit(Workspace workspace, CommandApplier applier) {
@@ -107,7 +112,7 @@ public final class KvStateMachine {
 
   /// From now on, a large previous value is read only for the events of these keys.
   public void readPreviousOf(KeyFilter keys) {
-    readAhead.previousWanted = keys;
+    previousWanted = keys;
   }
 
   public ReadAhead readAhead() {
@@ -133,7 +138,7 @@ public final class KvStateMachine {
   public ReadView view() {
 
     var facts = new ReadView.Facts(alarms, accounts, revisions);
-    return new ReadView(store.snapshot(), state, facts, counts, readAhead.recent.view());
+    return new ReadView(store.snapshot(), state, facts, counts, recent.view());
   }
 
   /// Applies entries for which no caller has memory.

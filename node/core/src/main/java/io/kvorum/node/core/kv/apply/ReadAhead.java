@@ -5,12 +5,11 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Compare;
 import io.kvorum.node.core.kv.model.KeyFilter;
-import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.kv.read.HistoryRow;
-import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
+import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.RecentVersions;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
@@ -84,18 +83,19 @@ public final class ReadAhead {
   private volatile Runnable wakeReaders = () -> {};
 
   /// The keys whose events need the previous value.
-  volatile KeyFilter previousWanted = KeyRange.ALL;
+  private final KeyFilter previousWanted;
 
   /// The keys that need no read.
-  final RecentVersions recent;
+  private final RecentVersions recent;
 
   /// The slow reads that have earned their credit.
   private volatile long slowReads;
 
-  ReadAhead(KvStore store, ApplyBounds bounds, RecentVersions recent) {
+  ReadAhead(KvStore store, ApplyBounds bounds, RecentVersions recent, KeyFilter previousWanted) {
     this.store = store;
     maxBytes = bounds.writeBytes();
     this.recent = recent;
+    this.previousWanted = previousWanted;
   }
 
   /// Sets what is called when a further reader may find work.

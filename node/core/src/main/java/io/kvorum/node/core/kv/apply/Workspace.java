@@ -21,10 +21,11 @@ import io.kvorum.node.core.kv.read.PastKeys;
 import io.kvorum.node.core.kv.read.PresentKeys;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.HistorySizes;
-import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
+import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.PartialEntry;
+import io.kvorum.node.core.kv.store.RecentVersions;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import io.kvorum.node.core.kv.store.Tally;
@@ -89,7 +90,9 @@ final class Workspace implements Keyspace {
 
   private final KvStore store;
   private final ApplyBounds bounds;
+  private final RecentVersions recent;
   private final ReadAhead readAhead;
+  private final KeyFilter previousWanted;
   private final TreeMap<Bytes, Cell> cells = new TreeMap<>();
   private final Map<Long, Optional<Lease>> leases = new HashMap<>();
   private final KeyCounts.Edit counts;
@@ -127,15 +130,22 @@ final class Workspace implements Keyspace {
   /// The key counts of the store, without the buffered changes.
   private KeyCounts committed;
 
+  /// What spares a batch reads of the store.
+  ///
+  /// @param previousWanted the keys whose events need the previous value
+  record Lookups(RecentVersions recent, ReadAhead readAhead, KeyFilter previousWanted) {}
+
   Workspace(
       KvStore store,
       KeyCounts counts,
       AppliedState state,
       ApplyBounds bounds,
-      ReadAhead readAhead) {
+      Lookups lookups) {
     this.store = store;
     this.bounds = bounds;
-    this.readAhead = readAhead;
+    recent = lookups.recent();
+    readAhead = lookups.readAhead();
+    previousWanted = lookups.previousWanted();
     this.counts = new KeyCounts.Edit(counts);
     added = state.sizes().added();
     obsolete = state.sizes().obsolete();
@@ -261,7 +271,7 @@ final class Workspace implements Keyspace {
       if (cell.row != null && cell.current != null) {
         cache(key, cell.current, cell.row);
       } else if (cell.changed) {
-        readAhead.recent.remove(key);
+        recent.remove(key);
       }
     });
   }
@@ -271,8 +281,8 @@ final class Workspace implements Keyspace {
     boolean addsValue =
         bytes > bounds.inlineBytes()
             && bytes <= MAX_CACHED_VALUE_BYTES
-            && readAhead.previousWanted.wants(key);
-    readAhead.recent.put(key, row, addsValue ? version.value() : Bytes.EMPTY, bounds.trailBytes());
+            && previousWanted.wants(key);
+    recent.put(key, row, addsValue ? version.value() : Bytes.EMPTY, bounds.trailBytes());
   }
 
   private void complete(AppliedState state) {
@@ -327,7 +337,7 @@ final class Workspace implements Keyspace {
   /// @param showsValues whether the response has their values
   void prepareDeletion(List<Bytes> keys, boolean showsValues) {
     KeyFilter needsValue =
-        key -> showsValues || (events != null && readAhead.previousWanted.wants(key));
+        key -> showsValues || (events != null && previousWanted.wants(key));
     var missing = new ArrayList<Bytes>();
     for (Bytes key : keys) {
       Cell cell = cells.get(key);
@@ -382,7 +392,7 @@ final class Workspace implements Keyspace {
       return known;
     }
     ReadAhead.Read read = readAhead.find(key, cached == null);
-    StoredVersion found = read != null ? read.version : readAhead.recent.find(key);
+    StoredVersion found = read != null ? read.version : recent.find(key);
     if (read == null && found == null) {
       found = decode(stored().get(Space.LIVE, key.array()));
     } else if (cached != null) {
@@ -495,7 +505,7 @@ final class Workspace implements Keyspace {
     }
     Bytes key = current.key();
     Event event =
-        before == null || (before.lacksValue() && !readAhead.previousWanted.wants(key))
+        before == null || (before.lacksValue() && !previousWanted.wants(key))
             ? new Event(kind, current, null, before != null)
             : new Event(kind, current, HistoryRow.withValue(stored(), before).of(key));
     if (maybeReserveEvents(event.bytes())) {
