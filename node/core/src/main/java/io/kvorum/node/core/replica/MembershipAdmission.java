@@ -26,7 +26,7 @@ final class MembershipAdmission {
         return rejection;
       }
     }
-    return config.strictReconfiguration()
+    return config.reconfiguration().isStrict()
         ? new ReconfigurationRules(cluster, config.self(), healthyContacts(tick)).rejection(request)
         : Optional.empty();
   }
@@ -36,7 +36,7 @@ final class MembershipAdmission {
     if (!raft.isLeader()) {
       return Optional.of(MembershipRejection.NOT_LEADER);
     }
-    Optional<MembershipRejection> unfit = cluster.rejection(promote, config.maxLearners());
+    Optional<MembershipRejection> unfit = cluster.rejection(promote, config.reconfiguration().maxLearners());
     if (unfit.isPresent()) {
       return unfit;
     }
@@ -49,7 +49,7 @@ final class MembershipAdmission {
   }
 
   private ReconfigurationRules.Contacts healthyContacts(long tick) {
-    long healthySince = tick - config.healthTicks();
+    long healthySince = tick - config.timing().healthTicks();
     return new ReconfigurationRules.Contacts() {
       @Override
       public boolean held(MemberId member) {

@@ -167,7 +167,7 @@ final class ProposalRouter {
   private void rejectInvalidChange(Waiting waiting, Cluster cluster) {
     MembershipRejection reason =
         Optional.ofNullable(waiting.change)
-            .flatMap(change -> cluster.rejection(change, config.maxLearners()))
+            .flatMap(change -> cluster.rejection(change, config.reconfiguration().maxLearners()))
             .orElse(MembershipRejection.MEMBER_NOT_FOUND);
     switch (waiting.origin) {
       case Origin.Local _ -> changeRejected(waiting.id, reason);
@@ -271,6 +271,6 @@ final class ProposalRouter {
       byte[] data,
       @Nullable MembershipRequest change,
       long tick) {
-    return new Waiting(id, data, change, term, tick, tick + config.requestTicks(), origin);
+    return new Waiting(id, data, change, term, tick, tick + config.timing().requestTicks(), origin);
   }
 }

@@ -149,7 +149,7 @@ public final class Replica {
     this.applied = start.lineage().committed();
     this.dispatched = applied;
     this.lineage = new LineageTracker(raft, start.lineage());
-    this.conflicts = new Conflicts((long) CONFLICT_ELECTIONS * config.electionTicks());
+    this.conflicts = new Conflicts((long) CONFLICT_ELECTIONS * config.timing().electionTicks());
     this.featureLevel = start.featureLevel();
     this.leadership = raft.status().leadership();
     this.publication = new Publication(config.self(), start.attributes());
@@ -158,15 +158,15 @@ public final class Replica {
     this.answers = ports.answers();
     this.events = ports.events();
     long session = ids.next();
-    this.health = new Health(config.self(), session, config.tickMillis());
+    this.health = new Health(config.self(), session, config.timing().tickMillis());
     this.router =
         new ProposalRouter(config, raft, proposals, contacts, outbox, this::answer, session);
-    this.commits = new HeldCommits(outbox, config.busyAppends());
+    this.commits = new HeldCommits(outbox, config.timing().busyAppends());
     this.retention = new LogRetention(config.catchUpEntries(), outbox);
     this.admission = new MembershipAdmission(config, raft, contacts);
     this.transfers = new LeadershipTransfers(raft, this::answer);
     this.removed = cluster.isRemoved(config.self());
-    this.shortensElectionTimeout = config.hastensFirstElection();
+    this.shortensElectionTimeout = config.timing().hastensFirstElection();
   }
 
   // ---- Inputs
@@ -181,7 +181,7 @@ public final class Replica {
       case Request.Proposal proposal -> propose(proposal);
       case Request.ReadIndex read -> read(read.caller());
       case Request.ChangeMembership change -> changeMembership(change);
-      case Request.MoveLeadership move -> transfers.start(move, tick + config.requestTicks());
+      case Request.MoveLeadership move -> transfers.start(move, tick + config.timing().requestTicks());
     }
   }
 
@@ -201,22 +201,22 @@ public final class Replica {
             null,
             proposal.onlyInTerm(),
             tick,
-            tick + config.requestTicks(),
+            tick + config.timing().requestTicks(),
             new Origin.Local(proposal.caller())));
   }
 
   private boolean isFull() {
-    return proposals.size() >= config.maxPendingRequests()
-        || proposals.bytes() >= config.maxPendingBytes()
-        || dispatched - applied > config.maxUnapplied();
+    return proposals.size() >= config.backlog().maxPendingRequests()
+        || proposals.bytes() >= config.backlog().maxPendingBytes()
+        || dispatched - applied > config.backlog().maxUnapplied();
   }
 
   private void read(Caller caller) {
-    if (reads.size() >= config.maxPendingRequests()) {
+    if (reads.size() >= config.backlog().maxPendingRequests()) {
       answer(caller, new Answer.TooManyRequests());
       return;
     }
-    reads.add(caller, tick + config.requestTicks());
+    reads.add(caller, tick + config.timing().requestTicks());
   }
 
   private void changeMembership(Request.ChangeMembership change) {
@@ -229,11 +229,11 @@ public final class Replica {
       proposals.add(
           new Waiting(
               change.id(),
-              MemberCodec.change(change.id(), config.maxLearners(), change.what()).encode(),
+              MemberCodec.change(change.id(), config.reconfiguration().maxLearners(), change.what()).encode(),
               change.what(),
               0,
               tick,
-              tick + config.requestTicks(),
+              tick + config.timing().requestTicks(),
               new Origin.Local(change.caller())));
     }
   }
@@ -429,7 +429,7 @@ public final class Replica {
   /// committed, so a caller who asked for the removal is answered now.
   public void removalReported() {
     var removal = new MembershipRequest.Remove(config.self());
-    if (cluster.apply(removal, config.maxLearners()) instanceof Cluster.Change.Accepted done) {
+    if (cluster.apply(removal, config.reconfiguration().maxLearners()) instanceof Cluster.Change.Accepted done) {
       answerAll(proposals.takeAskingFor(removal), new Answer.MembersChanged(done.after()));
     }
   }
@@ -460,7 +460,7 @@ public final class Replica {
                 inContact,
                 dispatched,
                 applied,
-                proposals.oldestTicks(tick) * config.tickMillis(),
+                proposals.oldestTicks(tick) * config.timing().tickMillis(),
                 proposals.bytes()));
     inContact = false;
     outcome.reports().forEach(outbox::report);
@@ -495,7 +495,7 @@ public final class Replica {
     transfers.expire(tick);
     publish();
     maybeUpgradeVersions();
-    if (raft.isLeader() && tick % ((long) SNAPSHOT_CHECK_ELECTIONS * config.electionTicks()) == 0) {
+    if (raft.isLeader() && tick % ((long) SNAPSHOT_CHECK_ELECTIONS * config.timing().electionTicks()) == 0) {
       giveUpLostSnapshots();
     }
   }
@@ -521,7 +521,7 @@ public final class Replica {
   }
 
   private Answer.Cause causeOfTimeout(long arrived) {
-    long leaderLost = leaderSince - 2L * config.electionTicks();
+    long leaderLost = leaderSince - 2L * config.timing().electionTicks();
     if (arrived > leaderLost && arrived < leaderSince) {
       return Answer.Cause.LEADER_FAILED;
     }
@@ -795,7 +795,7 @@ public final class Replica {
     var removal = new MembershipRequest.Remove(member);
     return (member.equals(config.self()) || contacts.isConnected(member))
         && !leadership.leader().isNone()
-        && cluster.rejection(removal, config.maxLearners()).isEmpty()
+        && cluster.rejection(removal, config.reconfiguration().maxLearners()).isEmpty()
         && admission.rejection(removal, cluster, tick).isEmpty();
   }
 
