@@ -53,9 +53,9 @@ final class LateResponse<T> extends ViewRead<T> {
     releaseView();
   }
 
-  @Override
-  void cancelled() {
-    super.cancelled();
+  /// Gives back all that it holds, because the client has left.
+  void abandon() {
+    cancelled();
     releaseView();
   }
 

@@ -89,7 +89,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     return !isCancelled && super.isOpen();
   }
 
-  void cancelled() {
+  final void cancelled() {
     isCancelled = true;
     memory.close();
     if (paced != null) {

@@ -111,7 +111,7 @@ abstract class WriteCall<T> extends UnaryCall<T> {
   private void cancelled() {
     memory.close();
     if (late != null) {
-      late.cancelled();
+      late.abandon();
     }
   }
 }
