@@ -184,6 +184,8 @@ public final class DiskBudget {
     Disk ofMajority = known.get(members.quorum() - 1);
     Disk needed = running.get(members.quorum() - 1);
     deletionBytes = needed.deletionBytes();
+    // The margin is four times flushBytes. Counting that quarter four times makes this disk short
+    // just when less than the quarter is free, and leaves a full disk full.
     Disk lenient = needed.plus(3 * Math.min(needed.freeBytes(), needed.flushBytes()));
     return lenient.spareBytes() < ofMajority.spareBytes() ? lenient : ofMajority;
   }
@@ -247,9 +249,11 @@ public final class DiskBudget {
     long left = share - charges.bytes - earlierCharges.bytes;
     long own =
         charges.byOwner.getOrDefault(owner, 0L) + earlierCharges.byOwner.getOrDefault(owner, 0L);
+    // Its own charges count as found. Otherwise it could take three quarters again and again.
+    long forOthers = (left + own) / 4;
     return allKeysBytes <= deletionBytes
         ? Long.MAX_VALUE
-        : Math.max(0, left - (left + own) / 4) / ROWS_PER_DELETION;
+        : Math.max(0, left - forOthers) / ROWS_PER_DELETION;
   }
 
   /// Charges a deletion or a revocation until the reports show it. Returns false if it does not

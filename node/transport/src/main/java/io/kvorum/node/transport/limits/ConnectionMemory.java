@@ -51,6 +51,10 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// lost packets. A faster client frees its memory within [ClientMemory#MAX_WAIT].
   static final int STALL_TICKS = 100;
 
+  /// Bytes that have only just been written weigh as if they had waited this many ticks. With no
+  /// weight, an overrun that they cause would close a connection that holds little.
+  private static final double FRESH_TICKS = 0.2;
+
   private static final long RETRY_MILLIS = 10;
   private static final long KEPT_BYTES_PER_MILLI = 64 << 10;
 
@@ -389,9 +393,10 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return inTransit() + (isUploading ? reportedKept : 0);
   }
 
-  /// The bytes that a close would free. Unsent ones weigh more the longer they have waited.
+  /// The bytes that a close would free. Unsent ones weigh more the longer they have waited, and
+  /// count fully once the client is slow. So a client that reads fast is not closed for its volume.
   double weight() {
-    return reportedKept + reportedUnsent * (ticks + 0.2) / SLOW_TICKS;
+    return reportedKept + reportedUnsent * (ticks + FRESH_TICKS) / SLOW_TICKS;
   }
 
   /// Closes the connection without its handlers, which would wait for the streams to end.

@@ -34,6 +34,8 @@ final class Evictions {
   ///
   /// @param wantedBytes the size of the largest work that waits
   static List<Holding> forWaitingWork(List<Holding> stalled, long roomBytes, long wantedBytes) {
+    // Closing only until the work fits would make the next piece of work wait again. The least
+    // part spares clients whose few bytes would not help it.
     long tolerated = Math.clamp((roomBytes - wantedBytes) / 2, roomBytes / 16, roomBytes / 4);
     long held = stalled.stream().mapToLong(Holding::blockedBytes).sum();
     var largestFirst = new ArrayList<>(stalled);
