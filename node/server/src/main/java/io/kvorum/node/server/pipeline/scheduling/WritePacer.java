@@ -8,7 +8,7 @@ import java.util.List;
 /// writes, and gets what the others do not use.
 ///
 /// The rate is that of the cluster. A member always has an equal share of it, and also takes what
-/// the other members leave.
+/// the other members leave. `docs/develop/write-pacing.md` has an example.
 final class WritePacer {
   /// All buckets together hold the rate of this many ticks. Unused rate lasts as long.
   private static final int BUCKET_TICKS = 3;
