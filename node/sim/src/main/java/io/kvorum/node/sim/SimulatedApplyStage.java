@@ -100,7 +100,8 @@ final class SimulatedApplyStage {
   private boolean maybePerformAtOnce(ApplyWork work) {
     return switch (work) {
       case ApplyWork.Entries entries -> {
-        EntryApplier.Batch batch = applier.maybeApplyAtOnce(entries.entries(), ResponseBudgets.NONE);
+        EntryApplier.Batch batch =
+            applier.maybeApplyAtOnce(entries.entries(), ResponseBudgets.NONE);
         if (batch != null) {
           publishAtOnce(batch.applied().view());
           announce(entries, batch);

@@ -157,16 +157,18 @@ public final class Simulation {
 
   ReplicaConfig replicaConfig(MemberId id) {
     return new ReplicaConfig(
-id, new ReplicaConfig.Timing(TICK,
-REQUEST_TICKS,
-ELECTION_TICKS,
-// Members may differ in this flag.
-        id.value() % 2 == 0,
-HEALTH_TICKS,
-plan.shortcuts() ? (int) (id.value() % 3) : Integer.MAX_VALUE), new ReplicaConfig.Backlog(plan.faultProfile().smallLimits() ? 5 : 100,
-1 << 20,
-1_000), new ReplicaConfig.Reconfiguration(2,
-true), plan.faultProfile().catchUpEntries());
+        id,
+        new ReplicaConfig.Timing(
+            TICK,
+            REQUEST_TICKS,
+            ELECTION_TICKS,
+            // Members may differ in this flag.
+            id.value() % 2 == 0,
+            HEALTH_TICKS,
+            plan.shortcuts() ? (int) (id.value() % 3) : Integer.MAX_VALUE),
+        new ReplicaConfig.Backlog(plan.faultProfile().smallLimits() ? 5 : 100, 1 << 20, 1_000),
+        new ReplicaConfig.Reconfiguration(2, true),
+        plan.faultProfile().catchUpEntries());
   }
 
   int maxSyncDelay() {

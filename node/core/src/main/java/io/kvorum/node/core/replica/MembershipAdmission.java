@@ -36,7 +36,8 @@ final class MembershipAdmission {
     if (!raft.isLeader()) {
       return Optional.of(MembershipRejection.NOT_LEADER);
     }
-    Optional<MembershipRejection> unfit = cluster.rejection(promote, config.reconfiguration().maxLearners());
+    Optional<MembershipRejection> unfit =
+        cluster.rejection(promote, config.reconfiguration().maxLearners());
     if (unfit.isPresent()) {
       return unfit;
     }

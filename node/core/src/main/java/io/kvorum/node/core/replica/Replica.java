@@ -181,7 +181,8 @@ public final class Replica {
       case Request.Proposal proposal -> propose(proposal);
       case Request.ReadIndex read -> read(read.caller());
       case Request.ChangeMembership change -> changeMembership(change);
-      case Request.MoveLeadership move -> transfers.start(move, tick + config.timing().requestTicks());
+      case Request.MoveLeadership move ->
+          transfers.start(move, tick + config.timing().requestTicks());
     }
   }
 
@@ -229,7 +230,8 @@ public final class Replica {
       proposals.add(
           new Waiting(
               change.id(),
-              MemberCodec.change(change.id(), config.reconfiguration().maxLearners(), change.what()).encode(),
+              MemberCodec.change(change.id(), config.reconfiguration().maxLearners(), change.what())
+                  .encode(),
               change.what(),
               0,
               tick,
@@ -429,7 +431,8 @@ public final class Replica {
   /// committed, so a caller who asked for the removal is answered now.
   public void removalReported() {
     var removal = new MembershipRequest.Remove(config.self());
-    if (cluster.apply(removal, config.reconfiguration().maxLearners()) instanceof Cluster.Change.Accepted done) {
+    if (cluster.apply(removal, config.reconfiguration().maxLearners())
+        instanceof Cluster.Change.Accepted done) {
       answerAll(proposals.takeAskingFor(removal), new Answer.MembersChanged(done.after()));
     }
   }
@@ -495,7 +498,8 @@ public final class Replica {
     transfers.expire(tick);
     publish();
     maybeUpgradeVersions();
-    if (raft.isLeader() && tick % ((long) SNAPSHOT_CHECK_ELECTIONS * config.timing().electionTicks()) == 0) {
+    if (raft.isLeader()
+        && tick % ((long) SNAPSHOT_CHECK_ELECTIONS * config.timing().electionTicks()) == 0) {
       giveUpLostSnapshots();
     }
   }

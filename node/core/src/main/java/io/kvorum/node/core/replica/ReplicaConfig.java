@@ -6,15 +6,19 @@ import io.kvorum.node.core.raft.MemberId;
 ///
 /// @param catchUpEntries entries kept in the log before the applied index, for slow followers
 public record ReplicaConfig(
-    MemberId self, Timing timing, Backlog backlog, Reconfiguration reconfiguration, int catchUpEntries) {
+    MemberId self,
+    Timing timing,
+    Backlog backlog,
+    Reconfiguration reconfiguration,
+    int catchUpEntries) {
 
   /// The replica's times, in ticks.
   ///
   /// @param tickMillis the length of a tick
   /// @param requestTicks how long a request may wait
   /// @param electionTicks shortest election timeout
-  /// @param hastensFirstElection whether a newly started member that reaches a majority shortens its
-  ///   first election timeout
+  /// @param hastensFirstElection whether a newly started member that reaches a majority shortens
+  ///   its first election timeout
   /// @param healthTicks how long a connection must have lasted to count as healthy
   /// @param busyAppends a leader that sends this many appends in a tick lets commits wait for the
   ///   next append

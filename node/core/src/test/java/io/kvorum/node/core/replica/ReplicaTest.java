@@ -171,15 +171,12 @@ final class ReplicaTest {
     }
     var config =
         new ReplicaConfig(
-self, new ReplicaConfig.Timing(100,
-REQUEST_TICKS,
-ELECTION_TICKS,
-true,
-10,
-Integer.MAX_VALUE), new ReplicaConfig.Backlog(100,
-MAX_PENDING_BYTES,
-100), new ReplicaConfig.Reconfiguration(1,
-false), 10);
+            self,
+            new ReplicaConfig.Timing(
+                100, REQUEST_TICKS, ELECTION_TICKS, true, 10, Integer.MAX_VALUE),
+            new ReplicaConfig.Backlog(100, MAX_PENDING_BYTES, 100),
+            new ReplicaConfig.Reconfiguration(1, false),
+            10);
     var start = new Replica.Start(cluster, Lineage.NONE, 1, attributes);
     Answers told =
         (caller, answer) -> {

@@ -145,15 +145,18 @@ final class PipelineComponents {
     }
     var replicaConfig =
         new ReplicaConfig(
-local.self, new ReplicaConfig.Timing(timing.tickMillis(),
-ticks(timing.requestTimeoutMillis()),
-timing.electionTicks(),
-timing.hastensFirstElection(),
-ticks(HEALTH_MILLIS),
-BUSY_APPENDS_PER_SECOND * timing.tickMillis() / 1_000), new ReplicaConfig.Backlog(MAX_PENDING_REQUESTS,
-heap.raftBytes(),
-MAX_UNAPPLIED_ENTRIES), new ReplicaConfig.Reconfiguration(limits.maxLearners(),
-limits.strictReconfiguration()), limits.catchUpEntries());
+            local.self,
+            new ReplicaConfig.Timing(
+                timing.tickMillis(),
+                ticks(timing.requestTimeoutMillis()),
+                timing.electionTicks(),
+                timing.hastensFirstElection(),
+                ticks(HEALTH_MILLIS),
+                BUSY_APPENDS_PER_SECOND * timing.tickMillis() / 1_000),
+            new ReplicaConfig.Backlog(
+                MAX_PENDING_REQUESTS, heap.raftBytes(), MAX_UNAPPLIED_ENTRIES),
+            new ReplicaConfig.Reconfiguration(limits.maxLearners(), limits.strictReconfiguration()),
+            limits.catchUpEntries());
     var attributes =
         new MemberRecord.Attributes(
             config.identity().name(),

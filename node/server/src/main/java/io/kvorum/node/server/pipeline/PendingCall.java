@@ -36,8 +36,8 @@ public abstract class PendingCall implements Caller {
     return null;
   }
 
-  /// Learns that the response did not fit, before the answer and on the apply stage. The newest view
-  /// is still that of its batch.
+  /// Learns that the response did not fit, before the answer and on the apply stage. The newest
+  /// view is still that of its batch.
   protected void responseOmitted() {}
 
   /// Receives the answer to a request. From then on the call may make another request.

@@ -172,8 +172,8 @@ final class WaitingKvCallsTest {
     assertThat(List.of(first.response, second.response))
         .allSatisfy(each ->
             assertThat(each)
-                .isCompletedWithValueMatching(put ->
-                    put.getPrevKv().getValue().size() == VALUE_BYTES));
+                .isCompletedWithValueMatching(
+                    put -> put.getPrevKv().getValue().size() == VALUE_BYTES));
     assertThat(memory.usage().reserved()).isEqualTo(memory.capacity() - VALUE_BYTES * 3 / 2);
   }
 

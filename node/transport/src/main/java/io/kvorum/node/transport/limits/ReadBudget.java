@@ -6,9 +6,9 @@ import org.jspecify.annotations.Nullable;
 /// The memory of a read whose size shows only while it runs: a range, a directory of API v2, or the
 /// events of an oversized revision.
 ///
-/// The read grows its [Permit] as it goes. If that fails, it drops what it has, waits for a multiple
-/// of what it has needed, and starts again. So no read holds memory while it waits, and a large one
-/// needs few attempts. One thread at a time may use it.
+/// The read grows its [Permit] as it goes. If that fails, it drops what it has, waits for a
+/// multiple of what it has needed, and starts again. So no read holds memory while it waits, and a
+/// large one needs few attempts. One thread at a time may use it.
 public final class ReadBudget implements ResponseBudget {
   /// A larger read would delay other calls, and most clients would reject its response.
   private static final long MAX_BYTES = 512 << 20;

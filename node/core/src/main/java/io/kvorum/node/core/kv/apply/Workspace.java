@@ -21,8 +21,8 @@ import io.kvorum.node.core.kv.read.PastKeys;
 import io.kvorum.node.core.kv.read.PresentKeys;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.HistorySizes;
-import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.PartialEntry;
 import io.kvorum.node.core.kv.store.RecentVersions;
@@ -136,11 +136,7 @@ final class Workspace implements Keyspace {
   record Lookups(RecentVersions recent, ReadAhead readAhead, KeyFilter previousWanted) {}
 
   Workspace(
-      KvStore store,
-      KeyCounts counts,
-      AppliedState state,
-      ApplyBounds bounds,
-      Lookups lookups) {
+      KvStore store, KeyCounts counts, AppliedState state, ApplyBounds bounds, Lookups lookups) {
     this.store = store;
     this.bounds = bounds;
     recent = lookups.recent();
@@ -336,8 +332,7 @@ final class Workspace implements Keyspace {
   ///
   /// @param showsValues whether the response has their values
   void prepareDeletion(List<Bytes> keys, boolean showsValues) {
-    KeyFilter needsValue =
-        key -> showsValues || (events != null && previousWanted.wants(key));
+    KeyFilter needsValue = key -> showsValues || (events != null && previousWanted.wants(key));
     var missing = new ArrayList<Bytes>();
     for (Bytes key : keys) {
       Cell cell = cells.get(key);

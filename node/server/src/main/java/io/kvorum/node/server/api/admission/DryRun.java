@@ -4,8 +4,8 @@ import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.TxnWork;
 import io.kvorum.node.core.kv.read.ReadView;
 
-/// Performs the reads of a heavy transaction before it is proposed. Once it is in the log, it cannot
-/// be rejected for its work.
+/// Performs the reads of a heavy transaction before it is proposed. Once it is in the log, it
+/// cannot be rejected for its work.
 final class DryRun {
   private DryRun() {}
 

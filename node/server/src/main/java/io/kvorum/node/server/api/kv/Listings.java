@@ -135,8 +135,7 @@ public final class Listings implements AutoCloseable {
       return;
     }
     Invariant.check(view.maybeRetain(), "a view is retained while it is read");
-    var listing =
-        new Listing(next, view, beganNanos, memory.own().permit(), memory.capacity() / 8);
+    var listing = new Listing(next, view, beganNanos, memory.own().permit(), memory.capacity() / 8);
     Listing dropped = add(listing, readAhead);
     if (dropped != null) {
       dropped.close();

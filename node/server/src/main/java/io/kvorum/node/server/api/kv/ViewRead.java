@@ -25,8 +25,8 @@ import io.netty.channel.EventLoop;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/// A read that runs once the view is fresh enough. Its response has a [ReadBudget]. If that
-/// cannot grow, the read waits for its turn and starts again.
+/// A read that runs once the view is fresh enough. Its response has a [ReadBudget]. If that cannot
+/// grow, the read waits for its turn and starts again.
 ///
 /// This class alone chooses how the response is read and sent. A read begins at the top, and moves
 /// down when it meets the limit of its way:
@@ -77,8 +77,8 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     caller = backend.accounts().enabled() ? scope.credentials().caller() : null;
   }
 
-  /// Takes over an applied write, which passes on its cancellation. The write's caller is not checked
-  /// again, because its token may have expired since.
+  /// Takes over an applied write, which passes on its cancellation. The write's caller is not
+  /// checked again, because its token may have expired since.
   ViewRead(WriteCall<T> write) {
     super(write);
     caller = ClientIdentity.Known.NOBODY;

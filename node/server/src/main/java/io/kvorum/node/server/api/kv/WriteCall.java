@@ -21,9 +21,10 @@ import org.jspecify.annotations.Nullable;
 
 /// A put, a delete or a transaction. It responds once its command is applied.
 ///
-/// Its response has one rule. The applier builds it in the call's memory, which stays reserved until
-/// the connection counts the response. The applier cannot wait, so it omits a response that does not
-/// fit, and a [LateResponse] reads that from the history. A response that was built is always sent.
+/// Its response has one rule. The applier builds it in the call's memory, which stays reserved
+/// until the connection counts the response. The applier cannot wait, so it omits a response that
+/// does not fit, and a [LateResponse] reads that from the history. A response that was built is
+/// always sent.
 abstract class WriteCall<T> extends UnaryCall<T> {
   /// A larger response is better read in chunks, and would delay the entries behind it.
   private static final long MAX_RESPONSE_BYTES = HeapBudget.OF_PROCESS.applyBytes();
