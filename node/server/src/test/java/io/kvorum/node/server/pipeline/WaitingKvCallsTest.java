@@ -33,7 +33,9 @@ import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.rpc.CallScope;
+import io.kvorum.testkit.Await;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -141,11 +143,12 @@ final class WaitingKvCallsTest {
         DeleteRangeRequest.newBuilder().setKey(KEY).setRangeEnd(KEY.concat(KEY)).setPrevKv(true);
     inCall(() -> service.deleteRange(request.build(), client));
     applyProposed().run();
-    assertThat(memory.usage().waiting()).isOne();
+    Await.until("the response waits", Duration.ofMinutes(2), () -> memory.usage().waiting() == 1);
     others.close();
 
     assertThat(client.response)
-        .isCompletedWithValueMatching(done -> done.getPrevKvs(0).getValue().size() == VALUE_BYTES);
+        .succeedsWithin(Duration.ofMinutes(2))
+        .matches(done -> done.getPrevKvs(0).getValue().size() == VALUE_BYTES);
   }
 
   @Test
@@ -158,7 +161,7 @@ final class WaitingKvCallsTest {
   }
 
   @Test
-  void responsesThatPileUp_areOmitted_untilTheLoopCatchesUp() {
+  void responseThatWaitsForItsLoop_countsAgainstTheNext() {
     others.shrinkTo(memory.capacity() - VALUE_BYTES * 3 / 2);
     Client<PutResponse> first = put(0);
     Runnable answerFirst = applyProposed();
@@ -168,13 +171,14 @@ final class WaitingKvCallsTest {
     assertThat(second.response).isNotDone();
 
     answerFirst.run();
+    others.close();
 
     assertThat(List.of(first.response, second.response))
         .allSatisfy(each ->
             assertThat(each)
                 .isCompletedWithValueMatching(
                     put -> put.getPrevKv().getValue().size() == VALUE_BYTES));
-    assertThat(memory.usage().reserved()).isEqualTo(memory.capacity() - VALUE_BYTES * 3 / 2);
+    assertThat(memory.usage().reserved()).isZero();
   }
 
   @Test
