@@ -171,6 +171,7 @@ nav:
           - develop/snapshots.md
           - develop/watch-events.md
           - develop/health.md
+          - develop/write-pacing.md
           - develop/holds-and-clock.md
           - develop/archive-format.md
           - develop/live-migration.md
