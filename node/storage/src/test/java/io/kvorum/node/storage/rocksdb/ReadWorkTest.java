@@ -9,6 +9,7 @@ import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.KeyValue;
+import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.RangeQuery.SortOrder;
@@ -198,7 +199,7 @@ final class ReadWorkTest {
         IntStream.range(0, 20)
             .mapToObj(i -> Bytes.wrap(Arrays.copyOf(key(i).array(), KeyValue.MAX_KEY_BYTES)))
             .toList();
-    apply(keys.stream().map(key -> put(key, 10)).toList());
+    apply(keys.stream().<Command>map(key -> put(key, 10)).toList());
     read(ALL.withLimit(1), 20);
     assertThat(read(ALL.withLimit(1).withKey(keys.getFirst().next()), 19).rows()).isOne();
   }
@@ -316,9 +317,25 @@ final class ReadWorkTest {
     assertThat(kv.readAhead().waiting()).isZero();
   }
 
+  @Test
+  void oneSlowRead_paysForOneLargeTransactionOfCachedKeys() {
+    slowReads = 1;
+    putAll(100, 10);
+    List<Operation> puts =
+        IntStream.range(0, 100).<Operation>mapToObj(i -> put(key(i), 10)).toList();
+    entries(Collections.nCopies(16, new Command.Txn(List.of(), puts, List.of())))
+        .forEach(
+            entry -> assertThat(kv.readAhead().maybeAdd((Committed.CommandEntry) entry)).isTrue());
+    assertThat(kv.readAhead().waiting()).isEqualTo(16);
+
+    kv.readAhead().readNext();
+
+    assertThat(kv.readAhead().waiting()).isZero();
+  }
+
   private List<Committed> expectUpdates() {
     List<Committed> updates =
-        entries(IntStream.range(0, 100).mapToObj(i -> put(key(i), 4_000)).toList());
+        entries(IntStream.range(0, 100).<Command>mapToObj(i -> put(key(i), 4_000)).toList());
     assertThat(updates).allMatch(entry -> kv.readAhead().maybeAdd((Committed.CommandEntry) entry));
     return updates;
   }
@@ -360,10 +377,10 @@ final class ReadWorkTest {
   }
 
   private void putAll(int keys, int valueBytes) {
-    apply(IntStream.range(0, keys).mapToObj(i -> put(key(i), valueBytes)).toList());
+    apply(IntStream.range(0, keys).<Command>mapToObj(i -> put(key(i), valueBytes)).toList());
   }
 
-  private Command put(Bytes key, int valueBytes) {
+  private Command.Put put(Bytes key, int valueBytes) {
     var value = new byte[valueBytes];
     random.nextBytes(value);
     return Command.Put.of(key, Bytes.wrap(value));
