@@ -27,7 +27,8 @@ final class LogQueue {
   /// The room for ordinary lines: some thousand of them.
   static final int MAX_BYTES = (int) (HeapBudget.OF_PROCESS.logLineBytes() / 5);
 
-  /// The room for audit lines: half a second of a busy member's writes.
+  /// The room for audit lines. From a memory limit of 1Gi on, it is half a second of a busy
+  /// member's writes.
   static final int MAX_AUDIT_BYTES = 4 * MAX_BYTES;
 
   private static final int BATCH_BYTES = 64 << 10;
