@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Program;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -51,6 +53,28 @@ final class AutoTlsIT {
         }
       }
     }
+  }
+
+  /// Bouncy Castle's provider has 500 classes, in a signed jar that no AOT cache may hold.
+  @Test
+  void startWithTls_doesNotLoadBouncyCastlesProvider() throws IOException {
+    Path classes = directory.resolve("classes");
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 1)) {
+      MemberProcess member = cluster.member(0);
+      Stream<String> flags = member.flags("--", true, cluster.initialCluster(), "new").stream();
+      member.start(
+          member
+              .launch()
+              .environment("JDK_JAVA_OPTIONS", "-Xlog:class+load:file=" + classes)
+              .with(flags.map(AutoTlsIT::secure).toArray(String[]::new))
+              .with("--auto-tls", "--peer-auto-tls"));
+      String endpoint = secure(member.clientUrl());
+      Await.until("a put", BOUND, () -> etcdctl(endpoint, "put", "a", "b").equals("OK\n"));
+    }
+    assertThat(Files.readAllLines(classes))
+        .anyMatch(line -> line.contains(" io.netty.handler.ssl.SslHandler "))
+        .filteredOn(line -> line.contains(".BouncyCastleProvider "))
+        .isEmpty();
   }
 
   /// As while a cluster changes to TLS: one member is dialled by it already, the other not yet.

@@ -25,6 +25,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
 
 /// Reads PEM text: certificates, and unencrypted keys in the common formats.
 ///
@@ -169,17 +170,23 @@ public final class Pem {
   /// The TLS context of a server that presents the chain in one file, with the key in another.
   public static SSLContext serverContext(Path chain, Path key)
       throws IOException, GeneralSecurityException {
+    return serverContext(
+        certificates(Files.readString(chain)), privateKey(Files.readString(key)), null);
+  }
+
+  /// The TLS context of a server that presents a chain.
+  ///
+  /// @param clients checks the certificates of clients; null for the JVM's default
+  public static SSLContext serverContext(
+      List<X509Certificate> chain, PrivateKey key, @Nullable Trust clients)
+      throws IOException, GeneralSecurityException {
     KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
     store.load(null, null);
-    store.setKeyEntry(
-        "server",
-        privateKey(Files.readString(key)),
-        new char[0],
-        certificates(Files.readString(chain)).toArray(new X509Certificate[0]));
+    store.setKeyEntry("server", key, new char[0], chain.toArray(new X509Certificate[0]));
     var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
     keys.init(store, new char[0]);
     SSLContext context = SSLContext.getInstance("TLS");
-    context.init(keys.getKeyManagers(), null, null);
+    context.init(keys.getKeyManagers(), clients == null ? null : new Trust[] {clients}, null);
     return context;
   }
 }

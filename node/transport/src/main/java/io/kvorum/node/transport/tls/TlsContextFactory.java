@@ -3,6 +3,7 @@ package io.kvorum.node.transport.tls;
 import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.config.TlsFiles;
 import io.kvorum.node.net.tls.CertificateRules;
+import io.kvorum.node.net.tls.Pem;
 import io.kvorum.node.net.tls.PemFile;
 import io.kvorum.node.net.tls.ServerNames;
 import io.kvorum.node.net.tls.Trust;
@@ -12,9 +13,12 @@ import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBeh
 import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.IdentityCipherSuiteFilter;
+import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
+import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
@@ -80,20 +84,41 @@ final class TlsContextFactory {
       builder.keyManager(pair.key(), pair.chain());
     }
     boolean nobodyToTrust = files.isSelfSigned() && files.authorities().isEmpty();
-    return build(
-        builder,
-        GRPC_ONLY,
-        nobodyToTrust ? Trust.anyCertificate(rules::check) : Trust.in(authorities(), rules::check));
+    Trust trust =
+        nobodyToTrust ? Trust.anyCertificate(rules::check) : Trust.in(authorities(), rules::check);
+    try {
+      return builder
+          .sslProvider(SslProvider.JDK)
+          .trustManager(trust)
+          .protocols(versions())
+          .ciphers(cipherSuites())
+          .applicationProtocolConfig(alpn(GRPC_ONLY))
+          .build();
+    } catch (SSLException | IllegalArgumentException e) {
+      throw cannotSetUp(e);
+    }
   }
 
+  /// It does without `SslContextBuilder`, whose first server context parses a sample key and so
+  /// loads Bouncy Castle's whole provider. That was a tenth of the CPU time of a start.
   private SslContext accepting(List<String> protocols, ClientAuth demand) {
     ServerNames.ignore();
     KeyPairFiles pair = listenPair();
-    return build(
-        SslContextBuilder.forServer(pair.key(), pair.chain())
-            .clientAuth(files.requireClientCertificate() ? demand : ClientAuth.NONE),
-        protocols,
-        Trust.in(files.requireClientCertificate() ? authorities() : List.of(), rules::check));
+    boolean verifies = files.requireClientCertificate();
+    Trust trust = Trust.in(verifies ? authorities() : List.of(), rules::check);
+    try {
+      return new JdkSslContext(
+          Pem.serverContext(pair.chain(), pair.key(), trust),
+          /* isClient= */ false,
+          cipherSuites(),
+          IdentityCipherSuiteFilter.INSTANCE,
+          alpn(protocols),
+          verifies ? demand : ClientAuth.NONE,
+          versions().toArray(String[]::new),
+          /* startTls= */ false);
+    } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
+      throw cannotSetUp(e);
+    }
   }
 
   private KeyPairFiles listenPair() {
@@ -109,30 +134,18 @@ final class TlsContextFactory {
         files.dialKey());
   }
 
-  private SslContext build(SslContextBuilder builder, List<String> protocols, Trust trust) {
-    try {
-      return builder
-          .sslProvider(SslProvider.JDK)
-          .trustManager(trust)
-          .protocols(versions())
-          .ciphers(cipherSuites())
-          .applicationProtocolConfig(
-              new ApplicationProtocolConfig(
-                  Protocol.ALPN,
-                  SelectorFailureBehavior.NO_ADVERTISE,
-                  SelectedListenerFailureBehavior.ACCEPT,
-                  protocols))
-          .build();
-    } catch (SSLException | IllegalArgumentException e) {
-      throw StartFailure.configuration(
-          "cannot set up TLS from "
-              + flagPrefix
-              + "cert-file, "
-              + flagPrefix
-              + "key-file and "
-              + "--cipher-suites: "
-              + e.getMessage());
-    }
+  private static ApplicationProtocolConfig alpn(List<String> protocols) {
+    return new ApplicationProtocolConfig(
+        Protocol.ALPN,
+        SelectorFailureBehavior.NO_ADVERTISE,
+        SelectedListenerFailureBehavior.ACCEPT,
+        protocols);
+  }
+
+  private StartFailure cannotSetUp(Exception cause) {
+    return StartFailure.configuration(
+        "cannot set up TLS from %scert-file, %skey-file and --cipher-suites: %s"
+            .formatted(flagPrefix, flagPrefix, cause.getMessage()));
   }
 
   private List<String> versions() {
