@@ -3,6 +3,7 @@ package io.kvorum.node.storage.rocksdb;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.core.kv.apply.ApplyBounds;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.codec.CommandCodec;
@@ -51,7 +52,7 @@ final class ReadWorkTest {
   private final Random random = new Random(1);
   private final PageCounts pageCounts = new PageCounts();
   private final RocksStore store;
-  private final KvStateMachine kv;
+  private KvStateMachine kv;
 
   /// @param bytes what was read from files
   /// @param rows the steps from one unflushed row to the next, dead or not
@@ -63,16 +64,16 @@ final class ReadWorkTest {
 
   ReadWorkTest(@TempDir Path directory) {
     store = RocksStore.open(directory, StoreSettings.DEFAULT, _ -> {});
-    kv =
-        KvStateMachine.open(
-            (KvStore)
-                Proxy.newProxyInstance(
-                    KvStore.class.getClassLoader(),
-                    new Class<?>[] {KvStore.class},
-                    (_, method, arguments) ->
-                        method.getName().equals("slowReads")
-                            ? slowReads
-                            : method.invoke(store, arguments)));
+    kv = KvStateMachine.open(withOwnSlowReads());
+  }
+
+  private KvStore withOwnSlowReads() {
+    return (KvStore)
+        Proxy.newProxyInstance(
+            KvStore.class.getClassLoader(),
+            new Class<?>[] {KvStore.class},
+            (_, method, arguments) ->
+                method.getName().equals("slowReads") ? slowReads : method.invoke(store, arguments));
   }
 
   @AfterEach
@@ -319,13 +320,13 @@ final class ReadWorkTest {
 
   @Test
   void oneSlowRead_paysForOneLargeTransactionOfCachedKeys() {
+    kv = KvStateMachine.open(withOwnSlowReads(), ApplyBounds.within(16 << 20, 1 << 20));
     slowReads = 1;
     putAll(100, 10);
     List<Operation> puts =
         IntStream.range(0, 100).<Operation>mapToObj(i -> put(key(i), 10)).toList();
-    entries(Collections.nCopies(16, new Command.Txn(List.of(), puts, List.of())))
-        .forEach(
-            entry -> assertThat(kv.readAhead().maybeAdd((Committed.CommandEntry) entry)).isTrue());
+    assertThat(entries(Collections.nCopies(16, new Command.Txn(List.of(), puts, List.of()))))
+        .allMatch(entry -> kv.readAhead().maybeAdd((Committed.CommandEntry) entry));
     assertThat(kv.readAhead().waiting()).isEqualTo(16);
 
     kv.readAhead().readNext();
