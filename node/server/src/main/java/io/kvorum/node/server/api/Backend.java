@@ -20,7 +20,7 @@ public interface Backend {
   /// The cluster ID, the member ID, the current term and this revision.
   ResponseHeader header(long revision);
 
-  /// Whether this member is the leader and only voter, so that local state is always fresh.
+  /// Whether this member leads and has no other member, so that local state is always fresh.
   boolean readsAlone();
 
   /// Retains a view of the state after the last batch. The caller closes it.

@@ -84,7 +84,7 @@ public record ResponseAccounting(ClientMemory account) implements ServerIntercep
     }
 
     void dropped(int bytes) {
-      close(ApiError.ANSWER_LEFT_OUT.status(), new Metadata());
+      close(ApiError.RESPONSE_OMITTED.status(), new Metadata());
     }
   }
 

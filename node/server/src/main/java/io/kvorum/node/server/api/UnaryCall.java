@@ -104,7 +104,7 @@ public abstract class UnaryCall<T> extends PendingCall {
 
   /// The memory for the response to its write; null if it has none of its own. It runs on the apply
   /// stage, before each attempt at the write.
-  public @Nullable ResponseBudget budgetFor(byte[] entry) {
+  public @Nullable ResponseBudget beginResponse(byte[] entry) {
     return null;
   }
 
@@ -113,7 +113,7 @@ public abstract class UnaryCall<T> extends PendingCall {
   /// @param view that of the write's batch; the call takes it over
   public void respondLate(byte[] entry, Outcome.ResponseOmitted applied, ReadView view) {
     view.close();
-    fail(ApiError.ANSWER_LEFT_OUT);
+    fail(ApiError.RESPONSE_OMITTED);
   }
 
   /// Answers the call from outside the stages, on the current thread.

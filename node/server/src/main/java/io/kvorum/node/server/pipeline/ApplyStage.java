@@ -325,7 +325,7 @@ public final class ApplyStage {
 
   private static ResponseBudgets budgetsOf(ApplyWork.Entries work) {
     return position ->
-        work.callers().get(position) instanceof PendingCall call ? call.responseBudget() : null;
+        work.callers().get(position) instanceof PendingCall call ? call.beginResponse() : null;
   }
 
   private List<@Nullable Caller> takeCallers(List<ApplyWork> works) {

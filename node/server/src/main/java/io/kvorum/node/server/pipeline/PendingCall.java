@@ -32,7 +32,7 @@ public abstract class PendingCall implements Caller {
 
   /// The memory for its command's response; null if it has none of its own. The apply stage asks
   /// before each attempt at the command, perhaps after the call has timed out.
-  protected @Nullable ResponseBudget responseBudget() {
+  protected @Nullable ResponseBudget beginResponse() {
     return null;
   }
 

@@ -113,7 +113,7 @@ final class ApplyStageTest implements StateObserver, MemberEvents {
     var call =
         new PendingCall() {
           @Override
-          protected ResponseBudget responseBudget() {
+          protected ResponseBudget beginResponse() {
             return _ -> false;
           }
 

@@ -212,7 +212,7 @@ final class WaitingKvCallsTest {
   private Runnable applyProposed(Command... following) {
     Request.Proposal proposal = proposed.removeFirst();
     var call = (PendingCall) proposal.caller();
-    Outcome outcome = apply(proposal.command(), _ -> call.responseBudget());
+    Outcome outcome = apply(proposal.command(), _ -> call.beginResponse());
     for (Command command : following) {
       apply(command);
     }

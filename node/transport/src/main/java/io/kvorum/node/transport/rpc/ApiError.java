@@ -108,7 +108,7 @@ public enum ApiError {
       "kvorum: the response is too large for this member's memory; read the range"
           + " in pages with a limit, or raise the memory limit"),
   /// Like [#ANSWER_TOO_LARGE], for a request that has changed keys.
-  ANSWER_LEFT_OUT(
+  RESPONSE_OMITTED(
       Protection.RESPONSE_SIZE,
       "kvorum: the request was applied, but its response is too large for this"
           + " member's memory; read the keys separately, in pages"),

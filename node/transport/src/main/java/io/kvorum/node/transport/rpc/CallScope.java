@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /// What is known about one call of a client, beside its request.
 ///
-/// The port makes it, and the interceptors fill it in on the call's event loop. What they have set
-/// stays, so any thread may read it. A handler takes it from [#current], and passes it to whatever
-/// works for the call.
+/// [RequestDecoding] makes it, and the interceptors fill it in on the call's event loop. What they
+/// have set stays, so any thread may read it. A handler takes it from [#current], and passes it to
+/// whatever works for the call.
 public final class CallScope {
   private static final Context.Key<CallScope> KEY = Context.key("call");
 

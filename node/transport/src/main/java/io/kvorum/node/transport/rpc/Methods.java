@@ -235,6 +235,14 @@ public final class Methods {
     return name.startsWith(PEER) || name.equals("kvorum.Standby/Update");
   }
 
+  /// Whether this method may use [ResponseChunks]. grpc-java is told that it streams: only then
+  /// does it send the headers at once, and let a call succeed without a message.
+  static boolean mayRespondInChunks(String name) {
+    return name.equals("etcdserverpb.KV/Range")
+        || name.equals("etcdserverpb.KV/Txn")
+        || name.equals("etcdserverpb.KV/DeleteRange");
+  }
+
   /// Whether the requests of this method carry values into the log. Nothing keeps a small part of a
   /// large one beyond its call, so their fields may share one array.
   static boolean carriesValues(String name) {

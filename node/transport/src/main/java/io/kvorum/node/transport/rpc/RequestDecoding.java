@@ -24,18 +24,12 @@ import io.kvorum.node.transport.metrics.GrpcMetrics;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Wraps services so that a malformed request fails with etcd's error. grpc-java would treat it as
 /// a server bug and log a stack trace each time. It also begins a client's [CallScope].
 public final class RequestDecoding {
-
-  /// The methods that may use [ResponseChunks]. grpc-java is told that they stream: only then does
-  /// it send the headers at once, and let a call succeed without a message.
-  private static final Set<String> IN_CHUNKS =
-      Set.of("etcdserverpb.KV/Range", "etcdserverpb.KV/Txn", "etcdserverpb.KV/DeleteRange");
 
   /// The limit on the parsed size of a batch of entries or copied changes. It is above any real
   /// batch, and does not follow the heap: a rejected batch would be sent again for ever.
@@ -55,7 +49,7 @@ public final class RequestDecoding {
   private static <Q, S> ServerMethodDefinition<Read<Q>, S> readable(
       ServerMethodDefinition<Q, S> method) {
     MethodDescriptor<Q, S> own = method.getMethodDescriptor();
-    boolean inChunks = IN_CHUNKS.contains(own.getFullMethodName());
+    boolean inChunks = Methods.mayRespondInChunks(own.getFullMethodName());
     long maxObjectBytes =
         Methods.mayCarryBatches(own.getFullMethodName())
             ? BATCH_OBJECT_BYTES

@@ -46,7 +46,7 @@ final class CommandApplier implements Access.Leases {
 
   private final Workspace workspace;
   private final ArchiveChanges archive;
-  private final ResponseBudget room = this::maybeReserveQuota;
+  private final ResponseBudget shared = this::maybeReserveShared;
   private final TreeSet<Alarm> alarms;
   private AppliedState state;
   private Accounts accounts;
@@ -340,10 +340,10 @@ final class CommandApplier implements Access.Leases {
     long[] own = {
       Math.min(entry.data().length, SMALL_ENTRY_BYTES) + 2L * ResponseBudget.OVERHEAD_BYTES
     };
-    return bytes -> room.tryAcquire(bytes) || (own[0] -= bytes) >= 0;
+    return bytes -> shared.tryAcquire(bytes) || (own[0] -= bytes) >= 0;
   }
 
-  private boolean maybeReserveQuota(long bytes) {
+  private boolean maybeReserveShared(long bytes) {
     if (bytes > answerBytes) {
       return false;
     }
@@ -353,7 +353,7 @@ final class CommandApplier implements Access.Leases {
 
   private Outcome done(TxnWrite write, Outcome outcome) {
     state = state.atRevision(write.revision());
-    return write.leavesAnswerOut() && outcome instanceof Outcome.OperationSuccess done
+    return write.omitsResponse() && outcome instanceof Outcome.OperationSuccess done
         ? Outcome.ResponseOmitted.of(done)
         : outcome;
   }
@@ -482,7 +482,7 @@ final class CommandApplier implements Access.Leases {
   private boolean maybeQuote(@Nullable String text, Committed.CommandEntry entry) {
     return text == null
         || text.length() <= entry.data().length + ResponseBudget.OVERHEAD_BYTES
-        || room.tryAcquire(text.length());
+        || shared.tryAcquire(text.length());
   }
 
   /// Writes a large API v2 entry in parts. After a crash the whole command runs again, so no

@@ -49,7 +49,7 @@ final class TxnWrite {
   private int operation;
 
   private int sub;
-  private boolean leavesAnswerOut;
+  private boolean omitsResponse;
 
   /// @param done the progress of the entry before a restart, if any
   TxnWrite(
@@ -68,8 +68,8 @@ final class TxnWrite {
   }
 
   /// Whether the response was omitted for lack of memory.
-  boolean leavesAnswerOut() {
-    return leavesAnswerOut;
+  boolean omitsResponse() {
+    return omitsResponse;
   }
 
   private void maybeCommitPart() {
@@ -123,7 +123,7 @@ final class TxnWrite {
 
   /// The key's current version, if it has one and the response has room for it.
   private @Nullable KeyValue maybeShown(Bytes key) {
-    StoredVersion stored = leavesAnswerOut ? null : workspace.get(key);
+    StoredVersion stored = omitsResponse ? null : workspace.get(key);
     if (stored == null) {
       return null;
     }
@@ -131,7 +131,7 @@ final class TxnWrite {
     if (room.tryAcquire(kv)) {
       return kv;
     }
-    leavesAnswerOut = true;
+    omitsResponse = true;
     return null;
   }
 
@@ -154,7 +154,7 @@ final class TxnWrite {
     while (more) {
       Portion portion = portion(left);
       if (portion.keys.size() > 1) {
-        workspace.prepareDeletion(portion.keys, delete.previousWanted() && !leavesAnswerOut);
+        workspace.prepareDeletion(portion.keys, delete.previousWanted() && !omitsResponse);
       }
       for (Bytes key : portion.keys) {
         KeyValue shown = delete.previousWanted() ? maybeShown(key) : null;
@@ -167,7 +167,7 @@ final class TxnWrite {
       more = portion.more;
       left = more ? new KeyRange(portion.keys.getLast().next(), left.end()) : left;
     }
-    return new Outcome.Deleted(revision(), count, leavesAnswerOut ? List.of() : previous);
+    return new Outcome.Deleted(revision(), count, omitsResponse ? List.of() : previous);
   }
 
   private void delete(Bytes key) {
@@ -279,8 +279,8 @@ final class TxnWrite {
   private Outcome.@Nullable Ranged maybeRange(RangeQuery query) {
     Keyspace keys = query.revision() <= 0 ? workspace : workspace.past(query.revision(), main);
     RangeResult result =
-        leavesAnswerOut ? null : RangeRead.answer(keys, query, query.revision(), null, room);
-    leavesAnswerOut |= result == null;
+        omitsResponse ? null : RangeRead.answer(keys, query, query.revision(), null, room);
+    omitsResponse |= result == null;
     return result == null ? null : new Outcome.Ranged(revision(), result);
   }
 

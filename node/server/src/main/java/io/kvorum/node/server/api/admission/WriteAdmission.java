@@ -406,8 +406,8 @@ public final class WriteAdmission {
     }
 
     @Override
-    protected @Nullable ResponseBudget responseBudget() {
-      return call.budgetFor(entry);
+    protected @Nullable ResponseBudget beginResponse() {
+      return call.beginResponse(entry);
     }
 
     @Override

@@ -114,6 +114,6 @@ final class LateResponse<T> extends ViewRead<T> {
   @Override
   public void fail(ApiError error) {
     releaseView();
-    super.fail(ApiError.ANSWER_LEFT_OUT);
+    super.fail(ApiError.RESPONSE_OMITTED);
   }
 }

@@ -38,6 +38,9 @@ import org.jspecify.annotations.Nullable;
 /// | whole, by a slow reader | the pool can afford, or that cannot be sent in chunks |
 /// | in chunks, by the slow readers | is larger; see [PacedResponse] |
 ///
+/// An attempt that runs out of its budget gives `ResponseTooLarge`. If the budget was the limit of
+/// its way, the read moves down. In its last way it was the pool, and the read waits for memory.
+///
 /// [Listings] is a cache behind the third way. [RangeStream] is a method that the client chooses.
 public abstract class ViewRead<T> extends UnaryCall<T> {
   /// A read that waits longer than this counts as slow, as in etcd.

@@ -69,11 +69,13 @@ abstract class WriteCall<T> extends UnaryCall<T> {
 
   abstract T response(Outcome.Success success);
 
-  /// A large request has reserved memory for its copies, and half of them are gone by now. The
-  /// response takes that first. Otherwise a client that replaces many large values would fill the
-  /// pool with requests, and their responses would wait for them to end.
+  /// Gives back what an earlier attempt at the write has reserved.
+  ///
+  /// A large request still holds memory for all its copies (see [Upload]), and half of them are
+  /// gone by now. The response takes that half first. Otherwise a client that replaces many large
+  /// values would fill the pool with requests, and their responses would wait for them to end.
   @Override
-  public @Nullable ResponseBudget budgetFor(byte[] entry) {
+  public @Nullable ResponseBudget beginResponse(byte[] entry) {
     if (!hasBudget) {
       return null;
     }
@@ -103,7 +105,7 @@ abstract class WriteCall<T> extends UnaryCall<T> {
     if (hasBudget && isOpen()) {
       memory.release();
       late = new LateResponse<>(this, entry, applied, view);
-      late.start(true);
+      late.start(/* serializable= */ true);
     } else {
       super.respondLate(entry, applied, view);
     }

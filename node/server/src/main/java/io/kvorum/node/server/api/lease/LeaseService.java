@@ -260,7 +260,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         found = LeaseLeasesResponse.getDefaultInstance();
         return response;
       }
-    }.start(true);
+    }.start(/* serializable= */ true);
   }
 
   private record Listed(long beganNanos, LeaseLeasesResponse leases) {}

@@ -40,21 +40,21 @@ final class LiveEvents {
     if (isIncomplete) {
       watchers.recent.dropIncomplete();
     }
-    var full = new ArrayList<Watcher>();
+    var passedOver = new ArrayList<Watcher>();
     watchers.synced.forEachShare(
         shared,
         (watcher, share) -> {
           if ((isIncomplete && watcher.wantsPrevious())
               || !watcher.stream().group.maybeSendLive(run, share.size())) {
             watcher.advanceTo(share.getFirst().event().revision());
-            full.add(watcher);
+            passedOver.add(watcher);
           } else if (!responses.maybeSend(watcher, share, revision)) {
-            full.add(watcher);
+            passedOver.add(watcher);
           }
         });
-    full.forEach(watchers::stall);
+    passedOver.forEach(watchers::stall);
     progress.answer();
-    return !full.isEmpty();
+    return !passedOver.isEmpty();
   }
 
   /// Skips to a revision whose events the hub did not get: after a snapshot, or because they did

@@ -46,7 +46,7 @@ final class OversizedDelivery {
 
   private boolean maybeSendPart(
       Watcher watcher, OversizedRevision at, List<SharedEvent> part, boolean whole) {
-    if (!responses.hasRoom(watcher, part)) {
+    if (!responses.maybeReserve(watcher, part)) {
       return false;
     }
     if (!part.isEmpty() || (whole && at.hasSentFragments())) {

@@ -64,7 +64,7 @@ final class WatchResponses {
   ///
   /// @param revision the watcher has no other events up to this one
   boolean maybeSend(Watcher watcher, List<SharedEvent> events, long revision) {
-    if (!hasRoom(watcher, events)) {
+    if (!maybeReserve(watcher, events)) {
       watcher.advanceTo(events.getFirst().event().revision());
       return false;
     }
@@ -96,8 +96,9 @@ final class WatchResponses {
     return events.size();
   }
 
-  /// Whether the watcher's stream has room for events, and has got the memory for them.
-  boolean hasRoom(Watcher watcher, List<SharedEvent> events) {
+  /// Reserves room and memory for events on the watcher's stream. Without the memory, the stream
+  /// begins to wait for it at the next flush.
+  boolean maybeReserve(Watcher watcher, List<SharedEvent> events) {
     WatchStream stream = watcher.stream();
     if (!watcher.hasRoom()) {
       return false;

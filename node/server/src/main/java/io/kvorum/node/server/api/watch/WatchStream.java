@@ -212,6 +212,7 @@ final class WatchStream {
   /// Reserves the memory for events. If there is none, the stream has no room until its turn.
   boolean maybeReserve(long bytes) {
     if (memory.isUnused()) {
+      // It has waited for this memory, and now it is its turn.
       memory.forceAcquire(bytes);
     } else if (connection.isCongested() || !memory.acquireIfFree(bytes)) {
       wanted = Math.max(bytes, ClientMemory.FREE_BYTES);

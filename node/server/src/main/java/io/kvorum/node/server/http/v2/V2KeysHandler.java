@@ -207,7 +207,7 @@ final class V2KeysHandler extends BufferedBody {
             brief ? V2EventJson.action(event) : V2EventJson.event(event),
             done.index());
       }
-      case Answer.Applied(Outcome.V2ResponseOmitted _) -> internal(ApiError.ANSWER_LEFT_OUT);
+      case Answer.Applied(Outcome.V2ResponseOmitted _) -> internal(ApiError.RESPONSE_OMITTED);
       case Answer.Applied(Outcome.V2Rejected rejected) -> reject(V2Error.of(rejected));
       case Answer.Applied(Outcome.Failure failure) -> internal(ApiErrors.of(failure));
       case Answer.Rejected rejected -> internal(ApiErrors.of(rejected));
