@@ -145,13 +145,13 @@ heavy_reads() {
   keys=1 load "$1" watch --watchers 1000 --streams 100 --conns 10 --clients 10 --total 300
 }
 
-# Creates the cache of the command-line client.
+# Creates the cache of the command-line client. Printing JSON loads 300 classes more, and nearly all that plain output needs.
 teach_client() {
   cd "$directory"
   run "$programs" ctl -XX:AOTCacheOutput="$directory/ctl.aot" -- \
     --endpoints "https://$net.1:2379" --insecure-transport=false --insecure-skip-tls-verify \
     --cert data1/fixtures/client/cert.pem --key data1/fixtures/client/key.pem \
-    --dial-timeout 60s --command-timeout 60s put key value
+    --dial-timeout 60s --command-timeout 60s --write-out json put key value
 }
 
 # Prints member $1's HTTP response for the path $2. With a body $3 the request is a POST.
