@@ -82,7 +82,7 @@ final class OversizedWritesIT {
       assertThat(rejection(() -> kv.txn(reading.build())))
           .as("sorted values must fit")
           .startsWith(
-              "RESOURCE_EXHAUSTED kvorum: the request was applied, but its response is too large");
+              "RESOURCE_EXHAUSTED kvorum: the request was applied, but this member had no memory");
       assertThat(client.get("beside", false).getCount()).isEqualTo(1);
 
       // The keys of a lease, while one member dies in the middle of it or next to it.

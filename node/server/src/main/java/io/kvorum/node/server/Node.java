@@ -242,7 +242,7 @@ final class Node {
         HeapBudget.OF_PROCESS.shortfallBytes(Math.min(admitted, config.limits().maxRequestBytes()));
     if (shortfall > 0) {
       log.warn(
-          "the heap is {} MiB too small for all that this member may hold at once; raise the memory limit",
+          "the heap is {} MiB too small for all that this member may hold at once; raise the memory limit, or -Xmx if you have set it",
           Math.ceilDiv(shortfall, 1 << 20));
     }
     log.atInfo()

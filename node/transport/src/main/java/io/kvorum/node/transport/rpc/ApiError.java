@@ -107,11 +107,11 @@ public enum ApiError {
       Protection.RESPONSE_SIZE,
       "kvorum: the response is too large for this member's memory; read the range"
           + " in pages with a limit, or raise the memory limit"),
-  /// Like [#ANSWER_TOO_LARGE], for a request that has changed keys.
+  /// A write has taken effect, but its response is too large, or has waited for memory in vain.
   RESPONSE_OMITTED(
       Protection.RESPONSE_SIZE,
-      "kvorum: the request was applied, but its response is too large for this"
-          + " member's memory; read the keys separately, in pages"),
+      "kvorum: the request was applied, but this member had no memory for its"
+          + " response; read the keys separately, in pages"),
 
   WRONG_DOWNGRADE_FORMAT(
       Status.Code.INVALID_ARGUMENT, "etcdserver: wrong downgrade target version format"),
