@@ -137,6 +137,31 @@ final class WaitingKvCallsTest {
   }
 
   @Test
+  void responseOfACancelledWrite_isCountedUntilItIsDropped() {
+    others.close();
+    Client<PutResponse> client = put(0);
+    Runnable answer = applyProposed();
+    client.cancel();
+    assertThat(memory.usage().reserved()).isGreaterThan(VALUE_BYTES);
+
+    answer.run();
+
+    assertThat(memory.usage().reserved()).isZero();
+  }
+
+  @Test
+  void writeThatIsCancelledBeforeItIsApplied_reservesNothing() {
+    others.close();
+    put(0).cancel();
+    Runnable answer = applyProposed();
+    assertThat(memory.usage().reserved()).isZero();
+
+    answer.run();
+
+    assertThat(views).noneMatch(ReadView::maybeRetain);
+  }
+
+  @Test
   void deletion_isApplied_andThenWaitsForMemory() {
     var client = new Client<DeleteRangeResponse>();
     var request =
