@@ -85,7 +85,8 @@ abstract class WriteCall<T> extends UnaryCall<T> {
   private boolean maybeReserve(long bytes) {
     spareRequestBytes -= bytes;
     return spareRequestBytes >= 0
-        || (memory.needed() + bytes <= MAX_RESPONSE_BYTES && memory.tryAcquire(bytes));
+        || (memory.needed() + bytes <= (isOpen() ? MAX_RESPONSE_BYTES : Permit.SMALL_BYTES)
+            && memory.tryAcquire(bytes));
   }
 
   @Override
@@ -109,8 +110,9 @@ abstract class WriteCall<T> extends UnaryCall<T> {
     }
   }
 
+  /// A response that was built keeps its memory until the write is answered. Its batch still holds
+  /// it, and the next entries would otherwise take the same memory again.
   private void cancelled() {
-    memory.close();
     if (late != null) {
       late.abandon();
     }
