@@ -29,9 +29,11 @@ class PerformancePageTest {
   private static final Path ROOT = ProjectRoot.find();
   private static final Path RESULTS = ROOT.resolve("docs/use/performance");
   private static final String RESTART = "1,000,000 keys: (restart).*";
+  private static final String UPDATES = "(kube-apiserver).*";
 
   @Test
   void plots_showTheResults() {
+    plot("objects", "objects", "(.*), 3 members", CPU);
     plot("rate-3", "cost", "(.* c\\d+), 3 members", RATE);
     plot("latency", "cost", "(.* c\\d+|watch.*), 3 members", P99);
     plot("cpu", "cost", "(.* c\\d+|watch.*), 3 members", CPU);
@@ -46,6 +48,9 @@ class PerformancePageTest {
 
   @Test
   void summary_showsTheResults() throws IOException {
+    summary("kube-apiserver's updates a second", "objects", UPDATES, RATE);
+    summary("The 99th percentile of an update, ms", "objects", UPDATES, P99);
+    summary("CPU time for an update, µs", "objects", UPDATES, CPU);
     summary("Puts a second, 100 clients", "cost", "(put c100), 3 members", RATE);
     summary("Reads a second, 1,000 clients", "cost", "(range-l c1000), 3 members", RATE);
     summary("Puts a second, one client", "cost", "(put c1), 3 members", RATE);
