@@ -96,6 +96,7 @@ check_versions() {
     {
       grep -HE '^(version|appVersion| +image):' manifests/charts/*/Chart.yaml
       grep -HE 'image: "?ghcr.io/[^/]+/(store|operator):|app.kubernetes.io/version:' manifests/*.yaml
+      grep -HE '^  version:' manifests/samples/production*.yaml
       grep -HE '^ +default: [0-9]+\.[0-9]+\.' manifests/charts/kvorum/files/crds/storeclusters.kvorum.io.yaml
       grep -Hm1 '^## ' CHANGELOG.md || echo 'CHANGELOG.md: no section'
     } | grep -vE "[ :\"]${version//./\\.}\"?\$" || :

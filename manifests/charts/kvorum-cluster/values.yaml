@@ -1,8 +1,8 @@
-# -- Name of the StoreCluster. Defaults to the release name.
+# -- Name of the StoreCluster. Defaults to the release name, or to `RELEASE-ALIAS` if this chart is a dependency.
 name: ""
-# -- Additional labels for the StoreCluster and its NetworkPolicy.
+# -- Additional labels for the objects of this chart.
 labels: {}
-# -- Annotations for the StoreCluster and its NetworkPolicy. Set `helm.sh/resource-policy: keep` to keep the cluster running after an uninstall.
+# -- Annotations for the objects of this chart, apart from the console. Set `helm.sh/resource-policy: keep` to keep the cluster running after an uninstall.
 annotations: {}
 
 # The spec of the StoreCluster. Any field from `kubectl explain kvc.spec` is allowed. The API server validates it.
@@ -20,15 +20,27 @@ spec:
       # -- `Retain`: an uninstall keeps the volumes. **With `Delete` it deletes the data.**
       whenDeleted: Retain
 
+# -- Spread the members evenly over the zones, and rather leave a Pod pending than put it into another zone. Without this, spreading is only preferred.
+requireZones: false
+
 # -- Authentication: the fields of `kubectl explain kvc.spec.auth`. `{enabled: true}` turns it on, with a generated password for root. Only `{enabled: false}` turns it off again.
 auth: {}
 # -- StoreUsers, by name. Each has the fields of `kubectl explain kvu.spec`, apart from `clusterRef`.
 users: {}
 
+# Any other field from `kubectl explain kvbs.spec` is allowed too, apart from clusterRef.
+backups:
+  # -- Create a StoreBackupSchedule. If there is a `destination`, you must choose `true` or `false`.
+  enabled: null
+  # -- When to make full backups, as in cron and in UTC. In between, the changes are saved every five minutes.
+  schedule: "0 2 * * *"
+  # -- Where the backups are: the fields of `kubectl explain kvbs.spec.destination`. A `spec.bootstrap.restore` that names no source reads them from there.
+  destination: {}
+
 console:
   # -- Deploy the console as the Service `NAME-console`, port 8080. People log in as users of the store, so it needs `auth`.
   enabled: false
-  # -- The operator's image, which has the console. Its tag defaults to the chart's appVersion.
+  # -- The operator's image, which has the console. No image is published yet, so name the one in your registry. Its tag defaults to the chart's appVersion.
   image: ghcr.io/kvorum/operator
   # -- The names by which browsers reach it through an ingress. A port-forward needs none.
   hosts: []

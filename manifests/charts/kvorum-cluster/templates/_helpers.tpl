@@ -1,9 +1,28 @@
+{{- /*
+The name of the StoreCluster. As a dependency the chart adds its own name or alias, as Bitnami's chart does,
+because the parent's own Pods may already have the release's name.
+*/}}
 {{- define "kvorum-cluster.name" -}}
-{{- $name := default .Release.Name .Values.name }}
+{{- $name := default (ternary .Release.Name (printf "%s-%s" .Release.Name .Chart.Name) .Chart.IsRoot) .Values.name }}
 {{- if not (regexMatch "^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$" $name) }}
 {{- fail (printf "%s is not a valid StoreCluster name: set `name` to at most 40 lowercase letters, digits and '-', starting with a letter" $name) }}
 {{- end }}
 {{- $name }}
+{{- end }}
+
+{{- /* The URL of the clients' Service. A parent chart calls it with `.Subcharts.ALIAS`. */}}
+{{- define "kvorum-cluster.endpoint" -}}
+{{- $scheme := ternary "http" "https" (eq (dig "tls" "client" "source" "None" .Values.spec) "None") }}
+{{- $service := tpl (dig "service" "name" (print (include "kvorum-cluster.name" .) "-client") .Values.spec) . }}
+{{- printf "%s://%s.%s.svc:2379" $scheme $service .Release.Namespace }}
+{{- end }}
+
+{{- /* Where the backups are, as YAML. It may name the release, so that two releases do not share a place. */}}
+{{- define "kvorum-cluster.destination" -}}
+{{- if not .Values.backups.destination }}
+{{- fail "backups.destination is empty: say where the backups are, such as {s3: {bucket: BUCKET, prefix: PREFIX, credentialsSecretRef: {name: SECRET}}}" }}
+{{- end }}
+{{- tpl (toYaml .Values.backups.destination) . }}
 {{- end }}
 
 {{- define "kvorum-cluster.metadata" -}}

@@ -34,7 +34,7 @@ spec:
           args:
             - --store-login
             - --listen=0.0.0.0:8080
-            - --endpoints={{ ternary "http" "https" (eq $source "None") }}://{{ dig "service" "name" (print $name "-client") .Values.spec }}.{{ .Release.Namespace }}.svc:2379
+            - --endpoints={{ include "kvorum-cluster.endpoint" . }}
             {{- if ne $source "None" }}
             - --cacert=/etc/kvorum/tls/ca.crt
             {{- end }}

@@ -4,7 +4,7 @@
 apiVersion: kvorum.io/v1beta1
 kind: StoreUser
 metadata:
-  {{- set $metadata "name" $name | toYaml | nindent 2 }}
+  {{- set $metadata "name" (tpl $name $) | toYaml | nindent 2 }}
 spec:
   {{- set (deepCopy $user) "clusterRef" (dict "name" (include "kvorum-cluster.name" $)) | toYaml | nindent 2 }}
 {{- end }}
