@@ -96,11 +96,11 @@ nav:
       - Set up:
           - run/install.md
           - run/production.md
+          - run/connect.md
           - run/images.md
           - run/sizing.md
           - Pods, Jobs and the Service: run/pods.md
           - GitOps: run/gitops.md
-          - run/uninstall.md
       - Migrate:
           - run/migration.md
           - run/cut-over.md
@@ -127,17 +127,20 @@ nav:
           - run/upgrades.md
           - run/space.md
           - run/data.md
+          - run/suspend.md
       - Back up and restore:
           - run/backups.md
           - run/destinations.md
           - run/azure.md
           - run/restore.md
           - run/undo.md
-          - run/restore-cluster.md
           - run/quorum-loss.md
           - run/drills.md
+          - run/restore-cluster.md
           - run/forks.md
           - run/backups-ctl.md
+      - Remove:
+          - run/uninstall.md
       - Without Kubernetes:
           - run/without-kubernetes.md
           - run/discovery.md
@@ -148,7 +151,6 @@ nav:
       - run/runbooks.md
       - run/conditions.md
       - run/backup-conditions.md
-      - run/suspend.md
       - Automatic repairs: run/failures.md
   - Reference:
       - Custom resources: run/resources.md

@@ -74,6 +74,7 @@ build_go_programs() {
   link_old_etcd "$bin"
   command -v go >/dev/null || return 0
   build_etcd || return
+  write_tool go-run-with-etcd env CGO_ENABLED=0 "$(command -v go)" run -C "$root/e2e/go/etcd" "${go_flags[@]}"
   # Most of what Kubernetes' store imports never runs, so optimizing it would only take time.
   CGO_ENABLED=0 GOGC=400 go test -C "$root/e2e/go/kubernetes" -c -vet=off "${go_flags[@]}" '-gcflags=k8s.io/...=-N -l -dwarf=false' \
     -o "$bin/kubernetes-storage-tests" . || return
@@ -117,13 +118,16 @@ link_old_etcd() {
 
 get_python_clients() {
   local venv
-  get_venv python-clients "$root/e2e/python/requirements.txt" && write_tool pyclient "$venv/bin/python" "$root/e2e/python/client.py"
+  get_venv python-clients "$root/e2e/python/requirements.txt" || return
+  write_tool python-with-etcd "$venv/bin/python"
+  write_tool pyclient "$venv/bin/python" "$root/e2e/python/client.py"
 }
 
 get_node_client() {
   local packages
-  get_node_packages node-client "$root/e2e/node" \
-    && write_tool nodeclient env "NODE_PATH=$packages/node_modules" "$(command -v node)" "$root/e2e/node/client.js"
+  get_node_packages node-client "$root/e2e/node" || return
+  write_tool node-with-etcd env "NODE_PATH=$packages/node_modules" "$(command -v node)"
+  write_tool nodeclient "$root/target/tools/bin/node-with-etcd" "$root/e2e/node/client.js"
 }
 
 # Later versions than 3.35 do not run on Node 20.

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.suite.docs.Page;
 import io.kvorum.testkit.Golden;
 import io.kvorum.testkit.Program;
 import io.kvorum.testkit.ProjectRoot;
@@ -19,6 +20,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -147,6 +149,42 @@ final class ChartsIT {
   }
 
   @Test
+  void productionValues_areThePlainManifests_andWhatTheGuideShows() throws IOException {
+    String values = Files.readString(MANIFESTS.resolve("samples/production-values.yaml"));
+    List<JsonNode> rendered = Chart.objects(Chart.CLUSTER.render(values + "name: orders"));
+    rendered.forEach(object -> ((ObjectNode) object.path("metadata")).retain("name"));
+
+    assertThat(Chart.objects(Files.readString(MANIFESTS.resolve("samples/production.yaml"))))
+        .usingElementComparator(ChartsIT::compare)
+        .containsExactlyInAnyOrderElementsOf(rendered);
+    assertThat(Page.read("docs/run/production.md").blocks().get(1).text())
+        .isEqualTo(values.substring(values.indexOf("\n\n") + 2));
+  }
+
+  /// The parent chart is made of the two examples in the README.
+  @Test
+  void asADependency_itHasNamesOfItsOwn_andTellsTheParentItsEndpoint(@TempDir Path directory) throws IOException {
+    List<Page.Block> examples = Page.read("manifests/charts/kvorum-cluster/README.md").blocks();
+    Path parent = Files.createDirectories(directory.resolve("parent/templates")).getParent();
+    Files.createSymbolicLink(directory.resolve("kvorum-cluster"), Chart.CLUSTER.directory());
+    Files.writeString(parent.resolve("Chart.yaml"), "apiVersion: v2\nname: parent\nversion: 7.0.0\n" + examples.get(1).text());
+    Files.writeString(parent.resolve("values.yaml"), examples.get(2).text());
+    Files.writeString(
+        parent.resolve("templates/settings.yaml"),
+        "{kind: ConfigMap, metadata: {name: settings}, data: {url: '{{ include \"kvorum-cluster.endpoint\" .Subcharts.etcd }}'}}");
+    Program.Launch template = KubernetesTools.helm("template", "blue", parent.toString(), "--namespace=shop", "--dependency-update");
+
+    Program.Result result = template.run(BOUND);
+
+    assertThat(result.exitCode()).as(result.errors()).isZero();
+    assertThat(result.output())
+        .contains(
+            "https://blue-etcd.shop.svc:2379", "name: \"blue-etcd\"", "name: blue-app", "prefix: shop/blue", "kind: StoreBackupSchedule")
+        .doesNotContain("7.0.0", "{{");
+    assertThat(template.with("--set=etcd.enabled=false").run(BOUND).output()).doesNotContain("kind: Store");
+  }
+
+  @Test
   void namedNamespaces_needNoClusterRole() {
     assertThat(
             Chart.objects(Chart.OPERATOR.render("{watchNamespaces: [a], crds: {enabled: false}}")))
@@ -168,6 +206,9 @@ final class ChartsIT {
         "OPERATOR | limits: {allowedImages: [a*]} | allowedImages",
         "CLUSTER | replicas: 5 | replicas",
         "CLUSTER | name: 1st | name",
+        "CLUSTER | backups: {enabled: true} | backups.destination is empty",
+        "CLUSTER | backups: {destination: {volume: {claimName: a}}} | set backups.enabled",
+        "CLUSTER | spec: {bootstrap: {restore: {ifEmpty: Fail}}} | backups.destination is empty",
         "CLUSTER | networkPolicy: {clients: [{matchLabels: {a: b}}]} | matchLabels"
       })
   void wrongValue_isRejectedByItsName(Chart chart, String values, String words) {

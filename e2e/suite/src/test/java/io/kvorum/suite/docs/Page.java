@@ -19,29 +19,34 @@ import java.util.stream.Collectors;
 public record Page(String path, List<Block> blocks) {
 
   private static final String FENCE = "```";
-  private static final Pattern FILE_NAME = Pattern.compile("# ([\\w.-]+\\.yaml)");
+  private static final Pattern FILE_NAME = Pattern.compile("(?:#|//) ([\\w-]+\\.(?:yaml|go|java|py|js))");
 
   /// A fenced block, without its fences and their indentation.
   ///
   /// @param line the number of its first line in the page
   /// @param heading the nearest one above it
-  public record Block(String path, int line, String heading, String language, List<String> lines) {
+  /// @param warnings the text of all the page's warning boxes above it
+  public record Block(
+      String path, int line, String heading, String warnings, String language, List<String> lines) {
 
     public String text() {
       return String.join("\n", lines) + "\n";
     }
 
-    /// The name of a `yaml` block whose first line is `# NAME.yaml`.
+    /// The name of a block whose first line is a comment such as `# NAME.yaml` or `// NAME.go`.
     public Optional<String> fileName() {
       Matcher name = FILE_NAME.matcher(lines.isEmpty() ? "" : lines.getFirst());
-      return language.equals("yaml") && name.matches()
-          ? Optional.of(name.group(1))
-          : Optional.empty();
+      return name.matches() ? Optional.of(name.group(1)) : Optional.empty();
     }
 
     /// The commands of a `console` block. Other blocks have none.
     public List<Command> commands() {
       return language.equals("console") ? Command.parse(path, line, lines) : List.of();
+    }
+
+    /// The hunks of a `diff` block. Other blocks have none.
+    public List<Edit> edits() {
+      return language.equals("diff") ? Edit.parse(path, line, lines) : List.of();
     }
 
     /// What a reader types: the text, without the prompts and the output of a `console` block.
@@ -64,6 +69,7 @@ public record Page(String path, List<Block> blocks) {
     List<String> lines = markdown.lines().toList();
     var blocks = new ArrayList<Block>();
     String heading = "";
+    var warnings = new StringBuilder();
     int opening = -1;
     for (int at = 0; at < lines.size(); at++) {
       String line = lines.get(at);
@@ -72,12 +78,14 @@ public record Page(String path, List<Block> blocks) {
             String.join("\n", lines.subList(opening, at)).stripIndent().lines().toList();
         String language = fenced.getFirst().strip().substring(FENCE.length());
         blocks.add(
-            new Block(path, opening + 2, heading, language, fenced.subList(1, fenced.size())));
+            new Block(path, opening + 2, heading, warnings.toString(), language, fenced.subList(1, fenced.size())));
         opening = -1;
       } else if (opening < 0 && line.strip().startsWith(FENCE)) {
         opening = at;
       } else if (opening < 0 && line.startsWith("#")) {
         heading = line.replaceFirst("#+ ", "");
+      } else if (opening < 0 && line.startsWith("> ")) {
+        warnings.append(line).append('\n');
       }
     }
     assertThat(opening).as("%s:%d: the block does not end", path, opening + 1).isNegative();

@@ -61,10 +61,25 @@ final class PageTest {
   }
 
   @Test
-  void onlyANamedYamlBlock_isAFile() {
+  void onlyANamedBlock_isAFile() {
     assertThat(page.blocks().stream().flatMap(block -> block.fileName().stream()))
         .containsExactly("cluster.yaml");
     assertThat(page.blockUnder("Guide").text()).isEqualTo("# cluster.yaml\nspec: {}\n");
+  }
+
+  @Test
+  void diffBlock_editsTheOnePlaceThatHasItsLines() {
+    Page.Block block =
+        Page.parse("guide.md", "> [!WARNING]\n> Care.\n```diff\n@@ a.yaml @@\n a\n-b\n+c\n@@ b.yaml @@\n-d\n```")
+            .blocks()
+            .getFirst();
+    Edit edit = block.edits().getFirst();
+
+    assertThat(block.warnings()).contains("Care.");
+    assertThat(block.edits()).extracting(Edit::file).containsExactly("a.yaml", "b.yaml");
+    assertThat(edit.applyTo("b\na\nb\n")).isEqualTo("b\na\nc\n");
+    assertThatThrownBy(() -> edit.applyTo("a\n b\n")).hasMessageContaining("guide.md:4");
+    assertThatThrownBy(() -> edit.applyTo("a\nb\na\nb\n")).hasMessageContaining("once");
   }
 
   @ParameterizedTest

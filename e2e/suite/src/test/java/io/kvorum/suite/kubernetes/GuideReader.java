@@ -3,81 +3,73 @@ package io.kvorum.suite.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.suite.docs.Command;
+import io.kvorum.suite.docs.Edit;
 import io.kvorum.suite.docs.Page;
+import io.kvorum.testkit.Program;
 import io.kvorum.testkit.ProjectRoot;
 import io.kvorum.testkit.azure.AzureServer;
-import io.kvorum.testkit.s3.S3Server;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Follows guides in one [Terminal], as "Docs" in CONTRIBUTING.md describes, and prints a
-/// transcript. The pages may call the reader's namespace `default`.
+/// transcript.
 final class GuideReader implements AutoCloseable {
-
-  private static final Pattern DEFAULT_NAMESPACE =
-      Pattern.compile("(?<=\\.)default(?=\\.svc)|(?<=namespace[ =]|namespace: | -n )default\\b");
 
   private final LocalKubernetes kubernetes;
   private final Path directory;
   private final Terminal terminal;
   private final List<Replacement> replacements = new ArrayList<>();
   private final List<String> problems = new ArrayList<>();
-  private @Nullable S3Server s3;
+  private final long startNanos = System.nanoTime();
   private @Nullable AzureServer azure;
 
   private record Replacement(Pattern pattern, String with) {}
 
-  /// Closing the reader closes `kubernetes` too.
   GuideReader(LocalKubernetes kubernetes, Path directory) throws IOException {
     this.kubernetes = kubernetes;
     this.directory = directory;
     this.terminal = new Terminal(kubernetes, directory);
-    replacements.add(new Replacement(DEFAULT_NAMESPACE, kubernetes.namespace()));
   }
 
   /// Runs a command that provides what the guide requires before it starts.
   GuideReader given(String command) {
-    terminal.mustSucceed(localized(command));
+    terminal.mustSucceed(command);
     return this;
   }
 
-  /// Provides the StoreCluster `demo` of the samples.
-  GuideReader givenCluster() throws IOException {
-    return givenManifest("manifests/samples/cluster.yaml")
-        .given("kubectl wait kvc/demo --for=condition=Ready --timeout=10m");
+  /// Runs a command of the test's own, which must succeed.
+  String outputOf(String command) {
+    return terminal.mustSucceed(command);
   }
 
   /// Provides three members of etcd, as the StatefulSet and the Service `etcd`.
   GuideReader givenEtcd() throws IOException {
     kubernetes.needsUpstreamEtcd();
-    return givenManifest("e2e/suite/src/test/resources/guide-etcd.yaml")
-        .given("kubectl wait sts/etcd --for=jsonpath={.status.readyReplicas}=3 --timeout=10m")
+    kubernetes.apply(
+        Files.readString(ProjectRoot.find().resolve("e2e/suite/src/test/resources/guide-etcd.yaml")));
+    return given("kubectl wait sts/etcd --for=jsonpath={.status.readyReplicas}=3 --timeout=10m")
         .given("etcd=$(kubectl get service/etcd -o jsonpath='{.spec.clusterIP}')")
         .given("etcdctl --endpoints $etcd:2379 put greeting hello");
   }
 
-  private GuideReader givenManifest(String path) throws IOException {
-    kubernetes.apply(localized(Files.readString(ProjectRoot.find().resolve(path))));
-    return this;
-  }
-
-  /// Provides an S3 bucket. Each `bucket:` of the guide gets its endpoint. Its credentials are in
-  /// `$AWS_ACCESS_KEY_ID` and `$AWS_SECRET_ACCESS_KEY`.
-  GuideReader givenBucket(String name) throws IOException {
-    s3 = new S3Server(directory.resolve("s3"));
-    s3.createBucket(name);
-    S3Server.CREDENTIALS.forEach((variable, value) -> given("export " + variable + "=" + value));
-    return replacing(
-            "(?m)^( *)bucket:",
-            "$1endpoint: %s\n$1addressingStyle: Path\n$0".formatted(s3.endpoint()))
+  /// Provides the libraries that the examples of docs/run/connect.md need,
+  /// and timeouts that suit a busy machine.
+  GuideReader givenClientLibraries() {
+    Program.needs("etcdctl", "go-run-with-etcd", "python-with-etcd", "node-with-etcd");
+    return given(
+            "export CLASSPATH='%s' PATH='%s/bin':$PATH"
+                .formatted(System.getProperty("java.class.path"), System.getProperty("java.home")))
+        .replacing("^go run ", "go-run-with-etcd \\$PWD/")
+        .replacing("\\b(python|node)3? (?=connect\\.)", "$1-with-etcd ")
         .replacing(
-            "\\{bucket:",
-            "{endpoint: \"%s\", addressingStyle: Path, bucket:".formatted(s3.endpoint()));
+            "(?m)^( *)- \\{name: ETCDCTL_KEY.*\n",
+            "$0$1- {name: ETCDCTL_DIAL_TIMEOUT, value: 100s}\n$1- {name: ETCDCTL_COMMAND_TIMEOUT, value: 100s}\n");
   }
 
   /// Provides the container `backups` on Azure, in place of the guide's `account:`. Its key is in
@@ -96,28 +88,42 @@ final class GuideReader implements AutoCloseable {
     return this;
   }
 
-  /// Follows these pages of docs/run from top to bottom. It stops at a command that fails. It goes
-  /// on after other output than a page shows, and reports all of that at the end.
-  void follow(String... pages) throws IOException {
-    for (String name : pages) {
-      Page page = Page.read("docs/run/" + name);
-      assertThat(page.commands()).as("the commands of %s", page.path()).isNotEmpty();
-      for (Page.Block block : page.blocks()) {
-        if (block.fileName().isPresent()) {
-          terminal.save(block.fileName().orElseThrow(), localized(block.text()));
-        }
-        block.commands().forEach(this::type);
+  void follow(String name) throws IOException {
+    follow(name, (_, _) -> {});
+  }
+
+  /// Follows a page of docs/run from top to bottom, and calls `after` after each command. It stops at
+  /// a command that fails, but goes on after other output than the page shows.
+  void follow(String name, BiConsumer<Page.Block, Command> after) throws IOException {
+    Page page = Page.read("docs/run/" + name);
+    assertThat(page.commands()).as("the commands of %s", page.path()).isNotEmpty();
+    for (Page.Block block : page.blocks()) {
+      if (block.fileName().isPresent()) {
+        terminal.save(block.fileName().orElseThrow(), localized(block.text()));
+      }
+      for (Edit edit : block.edits()) {
+        var local =
+            new Edit(edit.position(), edit.file(), localized(edit.before()), localized(edit.after()));
+        terminal.save(edit.file(), local.applyTo(terminal.read(edit.file())));
+      }
+      for (Command command : block.commands()) {
+        type(command);
+        after.accept(block, command);
       }
     }
+  }
+
+  /// Reports every command so far whose output was not what its page shows.
+  void assertAllOutputWasShown() {
     if (!problems.isEmpty()) {
       throw failure();
     }
   }
 
   private void type(Command command) {
-    System.out.printf("# %s%n$ %s%n", command.position(), command.text());
+    System.out.printf("# %s at %d s%n$ %s%n", command.position(), (System.nanoTime() - startNanos) / 1_000_000_000, command.text());
     Terminal.Result result = terminal.run(localized(command.text()));
-    String output = result.output().replace(kubernetes.namespace(), "default");
+    String output = result.output();
     System.out.print(output);
     if (result.exitCode() != 0) {
       problems.add(command.report("exit code " + result.exitCode(), output));
@@ -128,6 +134,10 @@ final class GuideReader implements AutoCloseable {
     if (!command.shows(output)) {
       problems.add(command.report("the output differs", output));
     }
+  }
+
+  private List<String> localized(List<String> lines) {
+    return lines.stream().map(this::localized).toList();
   }
 
   private String localized(String text) {
@@ -145,10 +155,6 @@ final class GuideReader implements AutoCloseable {
   @Override
   public void close() throws IOException {
     terminal.close();
-    kubernetes.close();
-    if (s3 != null) {
-      s3.close();
-    }
     if (azure != null) {
       azure.close();
     }

@@ -1,84 +1,115 @@
 package io.kvorum.suite.kubernetes;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.suite.docs.Page;
+import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AutoClose;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.time.format.TextStyle;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.SplittableRandom;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Runs the commands of the main guides from the pages themselves, and compares their output.
-@ExtendWith(SharedKubernetes.class)
+/// Follows the guides as one story on one cluster, with the commands and edits of the pages
+/// themselves. Meanwhile [GuidedApplication] checks that no guide undoes what another has set up.
+///
+/// `-Dguides=tls.md,users.md` follows only these between the first day and the disaster.
 @Tag("kubernetes")
-@Tag("nightly")
 final class GuidesIT {
-  private static final AtomicInteger namespaces = new AtomicInteger();
+  private static final List<String> FIRST_DAY = List.of("install.md", "production.md", "connect.md");
+  private static final String DISASTER = "restore-cluster.md";
+  private static final String END = "uninstall.md";
 
-  /// Static, because a Kubernetes in it must stop before it is deleted.
-  @TempDir private static Path directory;
+  /// A migration makes a cluster of its own.
+  private static final List<String> MIGRATION = List.of("migration.md", "cut-over.md");
 
-  @AutoClose private @Nullable GuideReader reader;
+  /// All keys and values, but for the one that the test keeps writing.
+  private static final String DATA =
+      "kubectl kvorum ctl -- get --prefix / -w json | jq -r '.kvs[] | .key, .value | @base64d' | paste - - | grep -v ^"
+          + GuidedApplication.KEY;
+
+  @TempDir private Path directory;
 
   @Test
-  void install() throws IOException {
-    readerWithoutOperator()
-        .given("for n in 1 2 3; do kubectl label node node-$n topology.kubernetes.io/zone=$n; done")
-        .follow("install.md", "production.md", "uninstall.md");
+  void allGuides_inTheManualsOrder() throws IOException {
+    follow(guides());
   }
 
-  @Test
-  void backups(LocalKubernetes shared) throws IOException {
-    reader(shared)
-        .givenCluster()
-        .givenBucket("backups")
-        .follow("backups.md", "restore.md", "restore-cluster.md");
-  }
-
-  @Test
-  void azure(LocalKubernetes shared) throws IOException {
-    reader(shared).givenCluster().givenAzure().follow("azure.md");
-  }
-
-  @Test
-  void users(LocalKubernetes shared) throws IOException {
-    reader(shared).follow("users.md");
+  @RepeatedTest(2)
+  @Tag("nightly")
+  void allGuides_inADrawnOrder() throws IOException {
+    var guides = new ArrayList<>(guides());
+    Collections.shuffle(guides, new SplittableRandom());
+    System.out.println("-Dguides=" + String.join(",", guides) + " replays this order");
+    follow(guides);
   }
 
   @Test
-  void tls(LocalKubernetes shared) throws IOException {
-    reader(shared).follow("tls.md");
+  @Tag("nightly")
+  void migration() throws IOException {
+    try (var kubernetes = LocalKubernetes.start(directory.resolve("state"), "--no-sample");
+        var reader = new GuideReader(kubernetes, directory)) {
+      reader.givenEtcd();
+      for (String page : MIGRATION) {
+        reader.follow(page);
+      }
+      reader.assertAllOutputWasShown();
+    }
   }
 
-  @Test
-  void membership(LocalKubernetes shared) throws IOException {
-    reader(shared).givenCluster().follow("membership.md");
+  /// The other pages with commands, as the manual's navigation orders them.
+  private static List<String> guides() throws IOException {
+    String chosen = System.getProperty("guides");
+    if (chosen != null) {
+      return List.of(chosen.split(","));
+    }
+    return Pattern.compile("(?m) run/([\\w-]+\\.md)$")
+        .matcher(Files.readString(ProjectRoot.find().resolve("mkdocs.yml")))
+        .results()
+        .map(found -> found.group(1))
+        .filter(page -> !FIRST_DAY.contains(page) && !page.equals(DISASTER) && !page.equals(END))
+        .filter(page -> !MIGRATION.contains(page))
+        // The site includes some pages from elsewhere.
+        .filter(page -> Files.exists(ProjectRoot.find().resolve("docs/run/" + page)))
+        .filter(page -> !Page.read("docs/run/" + page).commands().isEmpty())
+        .toList();
   }
 
-  @Test
-  void migration(LocalKubernetes shared) throws IOException {
-    reader(shared).givenEtcd().follow("migration.md", "cut-over.md");
-  }
+  private void follow(List<String> guides) throws IOException {
+    try (var kubernetes = LocalKubernetes.start(directory.resolve("state"), "--no-operator");
+        var reader = new GuideReader(kubernetes, directory)) {
+      String closed =
+          LocalDate.now(ZoneOffset.UTC).plusDays(3).getDayOfWeek().getDisplayName(TextStyle.SHORT, Locale.ENGLISH);
+      reader.givenClientLibraries().givenAzure().replacing("Sat, Sun", closed);
+      for (String page : FIRST_DAY) {
+        reader.follow(page);
+      }
+      var application = new GuidedApplication(kubernetes);
+      application.awaitAllIsWell("the first day");
+      for (String page : guides) {
+        reader.follow(page, application::after);
+        application.awaitAllIsWell(page);
+      }
 
-  @Test
-  void audit(LocalKubernetes shared) throws IOException {
-    reader(shared).follow("audit.md");
-  }
+      reader.given("kubectl kvorum ctl -- put /last/write 'before the disaster'");
+      String data = reader.outputOf(DATA);
+      reader.follow(DISASTER, application::after);
+      application.awaitAllIsWell(DISASTER);
+      assertThat(reader.outputOf(DATA)).contains("/last/write", "hello from Go").isEqualTo(data);
 
-  /// A reader in a new namespace, with the operator installed.
-  private GuideReader reader(LocalKubernetes shared) throws IOException {
-    reader =
-        new GuideReader(shared.withNamespace("reader-" + namespaces.incrementAndGet()), directory);
-    return reader;
-  }
-
-  /// A reader with an empty Kubernetes of its own.
-  private GuideReader readerWithoutOperator() throws IOException {
-    reader =
-        new GuideReader(
-            LocalKubernetes.start(directory.resolve("state"), "--no-operator"), directory);
-    return reader;
+      reader.follow(END);
+      reader.assertAllOutputWasShown();
+    }
   }
 }

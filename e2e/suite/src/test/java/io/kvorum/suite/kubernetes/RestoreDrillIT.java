@@ -8,31 +8,25 @@ import io.kvorum.testkit.s3.S3Server;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Follows docs/run/drills.md and forks.md, with the pages' own manifest and commands.
+/// A drill that makes backups of its own, and a move, with the commands of docs/run/drills.md and
+/// forks.md. [GuidesIT] runs the ordinary drill.
 @ExtendWith(SharedKubernetes.class)
 @Tag("kubernetes")
 @Tag("nightly")
 final class RestoreDrillIT {
   private final LocalKubernetes kubernetes;
   private final BackupFixture trial;
-  private final List<String> blocks;
   @TempDir private Path directory;
 
   RestoreDrillIT(LocalKubernetes kubernetes) {
     this.kubernetes = kubernetes;
     this.trial = new BackupFixture(kubernetes);
-    this.blocks =
-        Stream.of("docs/run/drills.md", "docs/run/forks.md")
-            .flatMap(page -> Page.read(page).blocks().stream())
-            .map(Page.Block::script)
-            .toList();
   }
 
   @AfterEach
@@ -42,7 +36,8 @@ final class RestoreDrillIT {
 
   @Test
   void drills_leaveProductionsBackups_andAPersonConfirmsAMove() throws IOException {
-    assertThat(blocks).hasSize(4);
+    String backUp = Page.read("docs/run/drills.md").blockUnder("If the drill makes backups too").script();
+    String supersede = Page.read("docs/run/forks.md").blockUnder("Choose").script();
     try (S3Server s3 = new S3Server(directory)) {
       Path bucket = s3.createBucket("backups");
       String destination = BackupFixture.bucket(s3, "backups");
@@ -55,31 +50,32 @@ final class RestoreDrillIT {
         elsewhere.kubectl("delete", "kvc,kvbs", "--all");
       }
       assertThat(BackupFixture.files(bucket, ".db")).containsAll(saved);
-      String manifest = blocks.get(0).replaceFirst("destination: .*", destination);
-      kubernetes.apply(manifest.replace("name: drill", "name: early"));
+      String restore = "replicas: 1, bootstrap: {restore: {%s}}".formatted(destination);
+      kubernetes.apply("StoreCluster", "early", restore);
       assertThat(trial.awaitReason("storeclusters/early", "RestoreFailed"))
           .contains("AmbiguousCluster", production, drill);
       kubernetes.kubectl("delete", "kvc/early");
 
-      assertThat(run(kubernetes, blocks.get(2))).isNotEmpty().doesNotContain("supersede");
-      kubernetes.apply(manifest);
+      assertThat(run(kubernetes, backUp)).isNotEmpty().doesNotContain("supersede");
+      kubernetes.apply("StoreCluster", "drill", restore);
       var _ = trial.awaitEndpoint("drill");
       // A restored backup is TIMELINE/SEQUENCE/...; the outlived timeline is only named.
-      assertThat(run(kubernetes, blocks.get(1)))
+      assertThat(kubernetes.storeCluster("drill").at("/status/restoredFrom").toString())
           .contains(production + "/", "not restored: " + drill)
           .doesNotContain(drill + "/");
+      kubernetes.kubectl("delete", "kvc/drill");
 
       try (LocalKubernetes elsewhere = kubernetes.withNamespace("moved")) {
         String moved = applyAndWrite(elsewhere, destination);
         String advice =
-            new BackupFixture(elsewhere).awaitReason("storebackupschedules/demo", "Forked");
+            new BackupFixture(elsewhere).awaitReason("storebackupschedules/orders", "Forked");
         assertThat(advice).contains(production + "/", "], by: " + moved + "}", "spec.purpose");
         String ends =
             advice.replaceFirst("(?s).*timelines: \\[(.*?)].*", "$1").replace(",", "\",\"");
         assertThat(
                 run(
                     elsewhere,
-                    blocks.get(3).replace("d41d8c-1/7/48190", ends).replace("3f9c2a-1", moved)))
+                    supersede.replace("d41d8c-1/7/48190", ends).replace("3f9c2a-1", moved)))
             .contains("condition met");
         elsewhere.kubectl("delete", "kvc,kvbs", "--all");
       }
@@ -91,15 +87,15 @@ final class RestoreDrillIT {
     var site = new BackupFixture(in);
     site.applyCredentials(S3Server.SECRET_KEY);
     site.applyCluster(
-        "demo", "bootstrap: {restore: {ifEmpty: StartEmpty, %s}}".formatted(destination));
+        "orders", "bootstrap: {restore: {ifEmpty: StartEmpty, %s}}".formatted(destination));
     write(site);
     in.apply(
         "StoreBackupSchedule",
-        "demo",
-        "clusterRef: {name: demo}, schedule: '0 0 29 2 *', deltas: {interval: 10s}, retention: {keepLast: 1}, verification: {mode: Disabled}, "
+        "orders",
+        "clusterRef: {name: orders}, schedule: '0 0 29 2 *', deltas: {interval: 10s}, retention: {keepLast: 1}, verification: {mode: Disabled}, "
             + destination);
     return site.await(
-            "storebackupschedules/demo",
+            "storebackupschedules/orders",
             "it has a backup",
             schedule -> schedule.path("status").has("lastBackup"))
         .at("/status/lastBackup/timeline")
@@ -107,7 +103,7 @@ final class RestoreDrillIT {
   }
 
   private static void write(BackupFixture site) {
-    try (var store = new StoreContents(site.awaitEndpoint("demo"))) {
+    try (var store = new StoreContents(site.awaitEndpoint("orders"))) {
       var _ = store.put("key", "value", 0);
     }
   }

@@ -24,22 +24,14 @@ final class SamplesIT {
 
   @Test
   void everySample_isAccepted(Kubernetes kubernetes) throws IOException {
-    Path samples = ProjectRoot.find().resolve("manifests/samples");
-
-    String accepted =
-        kubernetes.kubectl(
-            "apply",
-            "--namespace=default",
-            "--dry-run=server",
-            "--validate=true",
-            "-o",
-            "name",
-            "-f",
-            samples.toString());
-
-    try (Stream<Path> files = Files.list(samples)) {
-      assertThat(accepted.lines()).hasSameSizeAs(files.toList());
+    var manifests = new ArrayList<String>();
+    try (Stream<Path> files = Files.list(ProjectRoot.find().resolve("manifests/samples"))) {
+      for (Path file : files.filter(each -> !each.toString().endsWith("-values.yaml")).toList()) {
+        Chart.objects(Files.readString(file)).forEach(object -> manifests.add(complete((ObjectNode) object).toString()));
+      }
     }
+
+    assertAccepted(kubernetes, manifests);
   }
 
   @Test
@@ -51,6 +43,10 @@ final class SamplesIT {
       }
     }
 
+    assertAccepted(kubernetes, manifests);
+  }
+
+  private static void assertAccepted(Kubernetes kubernetes, List<String> manifests) {
     String accepted =
         Kubernetes.mustSucceed(
             kubernetes.launch("create", "-f-", "--dry-run=server", "--validate=strict", "-oname"),
@@ -67,7 +63,7 @@ final class SamplesIT {
         continue;
       }
       for (JsonNode example : Chart.objects(block.text())) {
-        if (example.has("kind") || example.has("spec") || example.has("destination")) {
+        if (example.has("kind") || example.has("destination") || (example.has("spec") && !example.has("backups"))) {
           manifests.add(complete((ObjectNode) example).toString());
         }
       }

@@ -80,14 +80,14 @@ final class SoakCluster implements Closeable {
 
   private void form() throws IOException {
     String sample =
-        Files.readString(ProjectRoot.find().resolve("manifests/samples/production.yaml"));
-    // All that differs from the sample, as a merge patch. The default compaction would wait for
+        Files.readString(ProjectRoot.find().resolve("manifests/samples/production.yaml")).split("---", 2)[0];
+    // All that differs from the sample's StoreCluster, as a merge patch. The default compaction would wait for
     // gigabytes of history.
     String changes =
         """
         spec:
-          auth: {}
-          config: {autoCompaction: {mode: Periodic, retention: 3m}}
+          bootstrap: null
+          config: {auditLevel: null, autoCompaction: {mode: Periodic, retention: 3m}}
           failurePolicy: {replaceAfter: 45s, minTimeBetweenReplacements: 1m}
           maintenanceWindows: [{start: "00:00", duration: 24h}]
           podTemplate:
@@ -100,7 +100,7 @@ final class SoakCluster implements Closeable {
         Kubernetes.mustSucceed(
             kubernetes.launch(
                 "patch", "--local", "-f", "-", "--type=merge", "-o", "yaml", "-p", changes),
-            sample.replace("production", name)));
+            sample.replace("orders", name)));
     kubernetes.kubectl("wait", "--for=create", "service/" + name + "-client", "--timeout=100s");
     // This machine cannot resolve the Service's name.
     String address = kubernetes.service(name).replaceFirst(":\\d+$", "");

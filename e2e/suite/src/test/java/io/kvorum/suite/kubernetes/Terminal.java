@@ -48,6 +48,11 @@ final class Terminal implements AutoCloseable {
     Files.writeString(work.resolve(name), text);
   }
 
+  /// Reads a file of the working directory.
+  String read(String name) throws IOException {
+    return Files.readString(work.resolve(name));
+  }
+
   /// Returns the output.
   String mustSucceed(String command) {
     Result result = run(command);

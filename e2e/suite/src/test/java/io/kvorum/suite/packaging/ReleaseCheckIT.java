@@ -51,6 +51,7 @@ final class ReleaseCheckIT {
     "manifests/charts/kvorum/Chart.yaml, kvorum.store:",
     "manifests/charts/kvorum-cluster/Chart.yaml, ^appVersion:",
     "manifests/operator.yaml, kvorum.operator:",
+    "manifests/samples/production-values.yaml, ^ *version:",
     "manifests/charts/kvorum/files/crds/storeclusters.kvorum.io.yaml, default: [0-9]*[.]",
     "CHANGELOG.md, ^##"
   })
