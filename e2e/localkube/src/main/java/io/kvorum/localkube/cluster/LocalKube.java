@@ -23,7 +23,8 @@ import java.util.stream.IntStream;
 /// its processes and keeps the state. They also end with this process, however that ends.
 public final class LocalKube implements AutoCloseable {
 
-  public static final int DEFAULT_NODES = 5;
+  /// Two in each zone, so that a member whose node is lost can be replaced in its zone.
+  public static final int DEFAULT_NODES = 6;
 
   private final StateDir directory;
   private final KubernetesPrograms programs;

@@ -4,9 +4,11 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.api.ApiClient;
 import io.kvorum.localkube.json.Json;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
-/// The simulated nodes. All Pods run on one machine, but node names let users try out spreading and
-/// node failures.
+/// The simulated nodes. All Pods run on one machine, but the nodes' names and zones let users try
+/// out spreading and node failures.
 ///
 /// Nodes send no heartbeats, so a busy or suspended machine loses none by accident. A node that is
 /// told to be lost reports the status that Kubernetes gives to a silent one.
@@ -18,13 +20,22 @@ public final class Nodes {
 
   static final String HOSTNAME = "kubernetes.io/hostname";
 
+  private static final String ZONE = "topology.kubernetes.io/zone";
+  private static final List<String> ZONES = List.of("local-a", "local-b", "local-c");
+  private static final Pattern NUMBERED = Pattern.compile("node-([1-9]\\d{0,8})");
+
   private Nodes() {}
 
-  /// Creates a node unless it exists.
+  /// Creates a node unless it exists. `node-1`, `node-2` and so on take turns in the zones.
   public static void register(ApiClient client, String name) {
     ObjectNode node = Json.object();
     ObjectNode metadata = node.putObject("metadata").put("name", name);
-    metadata.putObject("labels").put(HOSTNAME, name).put("kubernetes.io/os", "linux");
+    ObjectNode labels = metadata.putObject("labels");
+    labels.put(HOSTNAME, name).put("kubernetes.io/os", "linux");
+    Matcher numbered = NUMBERED.matcher(name);
+    if (numbered.matches()) {
+      labels.put(ZONE, ZONES.get((Integer.parseInt(numbered.group(1)) - 1) % ZONES.size()));
+    }
     client.create(ApiClient.path("nodes", ""), node);
   }
 

@@ -57,7 +57,7 @@ public final class UpCommand implements Callable<Integer> {
   @Option(
       names = "--nodes",
       defaultValue = "" + LocalKube.DEFAULT_NODES,
-      description = "Number of Kubernetes nodes (default: ${DEFAULT-VALUE}).")
+      description = "Number of nodes, spread over three zones (default: ${DEFAULT-VALUE}).")
   private int nodes = LocalKube.DEFAULT_NODES;
 
   @Option(

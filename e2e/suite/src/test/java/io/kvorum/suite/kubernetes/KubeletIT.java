@@ -26,6 +26,13 @@ final class KubeletIT {
   }
 
   @Test
+  void nodes_areTwoInEachOfThreeZones() {
+    String zones = "jsonpath={.items[*].metadata.labels.topology\\.kubernetes\\.io/zone}";
+    assertThat(kubernetes.kubectl("get", "nodes", "-o", zones))
+        .isEqualTo("local-a local-b local-c local-a local-b local-c");
+  }
+
+  @Test
   void pod_getsAddressVariablesAndVolumes() {
     kubernetes.kubectl("create", "configmap", "settings", "--from-literal=greeting=hello");
     shell(

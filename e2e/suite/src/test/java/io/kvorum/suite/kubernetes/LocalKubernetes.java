@@ -21,7 +21,7 @@ class LocalKubernetes extends Kubernetes {
 
   private static final Duration START_BOUND = Duration.ofMinutes(8);
   private static final String DEFAULT = "default";
-  private static final int NODES = 5;
+  private static final int NODES = 6;
 
   private final Path stateDirectory;
   private final String namespace;

@@ -58,11 +58,11 @@ final class RoutineFaultsIT {
 
   @Test
   void members_moveApart_andWaitForTheirDrainedNode() {
-    kubernetes.kubectl("cordon", "node-3", "node-4", "node-5");
+    kubernetes.kubectl("cordon", "node-3", "node-4", "node-5", "node-6");
     apply("failurePolicy: {replaceAfter: 1s},", "");
     kubernetes.awaitCondition(NAME, "Ready", "3 of 3");
     assertThat(kubernetes.kubectl("get", "kvc", NAME)).containsPattern("Degraded +3 +3 +0 ");
-    kubernetes.kubectl("uncordon", "node-3", "node-4", "node-5");
+    kubernetes.kubectl("uncordon", "node-3", "node-4", "node-5", "node-6");
     kubernetes.awaitCondition(NAME, "Spread", "no two voters share a node");
     kubernetes.awaitEndpoints(NAME, 3);
 
