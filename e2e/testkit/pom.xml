@@ -30,15 +30,14 @@
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
-          <!-- S3Server and Jazzer run these jars as processes, so their libraries are on nobody's class path. -->
+          <!-- These jars run as processes, so their libraries are on nobody's class path. ./kvorum up needs s3proxy too. -->
           <execution>
-            <id>programs</id>
+            <id>s3proxy</id>
             <phase>generate-test-resources</phase>
             <goals>
               <goal>copy</goal>
             </goals>
             <configuration>
-              <skip>${maven.test.skip}</skip>
               <artifactItems>
                 <artifactItem>
                   <groupId>org.gaul</groupId>
@@ -47,6 +46,19 @@
                   <classifier>jar-with-dependencies</classifier>
                   <destFileName>s3proxy.jar</destFileName>
                 </artifactItem>
+              </artifactItems>
+              <outputDirectory>${project.build.directory}</outputDirectory>
+            </configuration>
+          </execution>
+          <execution>
+            <id>jazzer</id>
+            <phase>generate-test-resources</phase>
+            <goals>
+              <goal>copy</goal>
+            </goals>
+            <configuration>
+              <skip>${maven.test.skip}</skip>
+              <artifactItems>
                 <artifactItem>
                   <groupId>com.code-intelligence</groupId>
                   <artifactId>jazzer</artifactId>

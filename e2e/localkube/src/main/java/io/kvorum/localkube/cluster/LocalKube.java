@@ -32,6 +32,7 @@ public final class LocalKube implements AutoCloseable {
   private final Processes processes;
   private final Addresses addresses;
   private final ControlPlane controlPlane;
+  private final ObjectStorage storage;
   private final ApiClient api;
   private final Kubelet kubelet;
 
@@ -46,6 +47,7 @@ public final class LocalKube implements AutoCloseable {
     processes.killOrphans();
     this.addresses = new Addresses(directory.server("addresses"), new SplittableRandom());
     this.controlPlane = new ControlPlane(directory, addresses, processes);
+    this.storage = new ObjectStorage(directory, addresses.controlPlane(), processes);
     Credentials credentials = directory.credentials();
     credentials.issueIfAbsent(addresses.controlPlane());
     credentials.writeKubeconfig(directory.kubeconfig(), controlPlane.url());
@@ -57,7 +59,12 @@ public final class LocalKube implements AutoCloseable {
             api,
             credentials.tls(),
             new Kubelet.Machine(
-                new ImageCatalogue(launcher), addresses, processes, directory.root(), warmsUp),
+                new ImageCatalogue(launcher),
+                addresses,
+                processes,
+                directory.root(),
+                storage.url(),
+                warmsUp),
             IntStream.rangeClosed(1, nodes).mapToObj(i -> "node-" + i).toList());
   }
 
@@ -141,6 +148,7 @@ public final class LocalKube implements AutoCloseable {
   @Override
   public void close() {
     kubelet.close();
+    storage.close();
     api.close();
     controlPlane.close();
     processes.killOrphans();

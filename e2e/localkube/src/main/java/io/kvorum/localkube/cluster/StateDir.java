@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 /// pid             the process that runs it
 /// server/         certificates, addresses, and the data of Kubernetes' store
 /// volumes/        persistent volumes, one directory each
+/// buckets/        S3 buckets, one directory each
 /// pods/           other volumes and hosts files of Pods
 /// logs/           output of the control plane, and of containers: namespace_pod_uid/container/restart.log
 /// pids/           one file for each running process
@@ -33,7 +34,7 @@ public record StateDir(Path root) {
   public static StateDir open(Path root) {
     var directory = new StateDir(root.toAbsolutePath().normalize());
     directory.make(directory.root);
-    for (String name : new String[] {"server", "volumes", "pods", "logs", "pids"}) {
+    for (String name : new String[] {"server", "volumes", "buckets", "pods", "logs", "pids"}) {
       directory.make(directory.root.resolve(name));
     }
     return directory;
@@ -95,6 +96,10 @@ public record StateDir(Path root) {
 
   public Path server(String name) {
     return root.resolve("server").resolve(name);
+  }
+
+  Path buckets() {
+    return root.resolve("buckets");
   }
 
   public Path logs() {

@@ -30,12 +30,14 @@ public final class Kubelet implements AutoCloseable {
 
   /// What the kubelet uses of this machine.
   ///
+  /// @param s3Url where Pods find S3 unless they name another endpoint
   /// @param warmsUp whether members keep their warm-up, which takes a core each
   public record Machine(
       ImageCatalogue images,
       Addresses addresses,
       Processes processes,
       Path stateDirectory,
+      String s3Url,
       boolean warmsUp) {}
 
   private final Semaphore changes = new Semaphore(0);
@@ -65,6 +67,7 @@ public final class Kubelet implements AutoCloseable {
             volumes,
             machine.processes(),
             directory,
+            machine.s3Url(),
             machine.warmsUp());
     this.provisioner = new Provisioner(cluster, volumes);
     this.services = new ServiceProxy(cluster);

@@ -43,6 +43,7 @@ final class PodWorker {
       Volumes volumes,
       Processes processes,
       Path stateDirectory,
+      String s3Url,
       boolean warmsUp) {}
 
   private final Site site;
@@ -326,6 +327,10 @@ final class PodWorker {
       throws IOException {
     ContainerCommand line = ContainerCommand.of(run.spec(), image, place);
     line.environment().putIfAbsent("HOSTNAME", name);
+    // The variable for S3 would override the Pod's own for all services.
+    if (!line.environment().containsKey("AWS_ENDPOINT_URL")) {
+      line.environment().putIfAbsent("AWS_ENDPOINT_URL_S3", site.s3Url());
+    }
     Path directory = site.stateDirectory().resolve("pods").resolve(uid);
     if (place.mounts().containsKey(TOKEN_MOUNT)) {
       Path kubeconfig = directory.resolve("kubeconfig");

@@ -53,6 +53,17 @@ final class KubeletIT {
   }
 
   @Test
+  void pod_isPointedAtTheLocalS3_unlessItNamesAnother() {
+    String script = "printf \"$AWS_ENDPOINT_URL_S3\" > /dev/termination-log";
+    shell("local", script, "", "");
+    shell("own", script, "env: [{name: AWS_ENDPOINT_URL_S3, value: own}]", "");
+    shell("general", script, "env: [{name: AWS_ENDPOINT_URL, value: own}]", "");
+    assertThat(message("local")).matches("http://127\\.[\\d.]+:16900");
+    assertThat(message("own")).isEqualTo("own");
+    assertThat(message("general")).isEmpty();
+  }
+
+  @Test
   void logs_areFollowed_andKeptAcrossARestart() {
     pod(
         "talker",

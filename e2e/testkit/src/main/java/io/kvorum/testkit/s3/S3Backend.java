@@ -3,26 +3,27 @@ package io.kvorum.testkit.s3;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.sun.net.httpserver.Headers;
-import io.kvorum.testkit.Program;
 import io.kvorum.testkit.ProjectRoot;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
+import java.io.OutputStream;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Properties;
 import java.util.Set;
 
-/// The s3proxy process. It checks signatures and digests, and keeps the buckets as directories.
-final class S3Backend implements AutoCloseable {
+/// s3proxy, which runs as a process of its own. It checks digests, and keeps the buckets as
+/// directories.
+final class S3Backend {
 
-  static final int PORT = 9001;
-
-  private static final Duration BOUND = Duration.ofMinutes(3);
+  static final Duration BOUND = Duration.ofMinutes(3);
   private static final Set<String> OF_THE_CONNECTION = Set.of("Connection", "Expect");
 
   /// A response. The caller closes its body.
@@ -33,37 +34,61 @@ final class S3Backend implements AutoCloseable {
     }
   }
 
-  private final InetAddress address;
-  private final Program program;
+  private final InetSocketAddress address;
 
-  S3Backend(String address, Path buckets, Path settings) throws IOException {
-    this.address = InetAddress.ofLiteral(address);
-    Files.writeString(
-        settings,
-        """
-        s3proxy.endpoint=http://%s:%d
-        s3proxy.authorization=aws-v4
-        s3proxy.identity=%s
-        s3proxy.credential=%s
-        s3proxy.ignore-unknown-headers=true
-        jclouds.provider=filesystem
-        jclouds.filesystem.basedir=%s
-        """
-            .formatted(address, PORT, S3Server.ACCESS_KEY, S3Server.SECRET_KEY, buckets));
-    Path jar = ProjectRoot.find().resolve("e2e/testkit/target/s3proxy.jar");
-    this.program =
-        Program.java("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx256m")
-            .with("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote")
-            .with("-jar", jar.toString(), "--properties", settings.toString())
-            .start();
-    program.awaitLine("Started Server@", BOUND);
+  S3Backend(InetSocketAddress address) {
+    this.address = address;
+  }
+
+  /// Writes the settings, and returns the command that runs s3proxy with them.
+  ///
+  /// @param checksKeys whether calls must be signed with the keys of [S3Server]
+  List<String> command(Path buckets, Path settings, boolean checksKeys) throws IOException {
+    var properties = new Properties();
+    properties.setProperty(
+        "s3proxy.endpoint", "http://" + address.getHostString() + ":" + address.getPort());
+    properties.setProperty("s3proxy.authorization", checksKeys ? "aws-v4" : "none");
+    if (checksKeys) {
+      properties.setProperty("s3proxy.identity", S3Server.ACCESS_KEY);
+      properties.setProperty("s3proxy.credential", S3Server.SECRET_KEY);
+    }
+    properties.setProperty("s3proxy.ignore-unknown-headers", "true");
+    properties.setProperty("jclouds.provider", "filesystem");
+    properties.setProperty("jclouds.filesystem.basedir", buckets.toString());
+    try (OutputStream out = Files.newOutputStream(settings)) {
+      properties.store(out, null);
+    }
+    return List.of(
+        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        "-XX:+UseSerialGC",
+        "-XX:TieredStopAtLevel=1",
+        "-Xmx256m",
+        "-XX:+UnlockDiagnosticVMOptions",
+        "-XX:-BytecodeVerificationRemote",
+        "-jar",
+        ProjectRoot.find().resolve("e2e/testkit/target/s3proxy.jar").toString(),
+        "--properties",
+        settings.toString());
+  }
+
+  /// Whether s3proxy accepts connections.
+  boolean listens() {
+    try (var _ = connect()) {
+      return true;
+    } catch (IOException _) {
+      return false;
+    }
+  }
+
+  private Socket connect() throws IOException {
+    return new Socket(address.getAddress(), address.getPort());
   }
 
   /// Passes a call on. The JDK's clients would change the `Host` header, which is signed.
   ///
   /// The store has done its work when this returns. Only an object's bytes are still to be read.
   Answer send(S3Call call, byte[] body) throws IOException {
-    var socket = new Socket(address, PORT);
+    Socket socket = connect();
     socket.setSoTimeout((int) BOUND.toMillis());
     socket.setTcpNoDelay(true);
     write(call, body, socket);
@@ -109,10 +134,5 @@ final class S3Backend implements AutoCloseable {
       line.append((char) next);
     }
     return line.toString().strip();
-  }
-
-  @Override
-  public void close() {
-    program.close();
   }
 }

@@ -5,6 +5,7 @@ import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Loopback;
+import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -38,23 +39,31 @@ public final class S3Server implements AutoCloseable {
       Map.of("AWS_ACCESS_KEY_ID", ACCESS_KEY, "AWS_SECRET_ACCESS_KEY", SECRET_KEY);
 
   private static final int PORT = 9000;
+  private static final int BACKEND_PORT = 9001;
   private static final int TLS_PORT = 9443;
 
   private final Path buckets;
-  private final String address = Loopback.next(PORT, TLS_PORT, S3Backend.PORT);
+  private final String address = Loopback.next(PORT, TLS_PORT, BACKEND_PORT);
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
   private final List<HttpServer> ports = new ArrayList<>();
-  private final S3Backend backend;
+  private final Program s3proxy;
   private final S3Filter filter;
 
   /// Starts a server with its data in `directory`, and waits until it is ready.
   public S3Server(Path directory) throws IOException {
-    // Without this, each answer with a body waits 40 ms for a delayed acknowledgement.
-    System.setProperty("sun.net.httpserver.nodelay", "true");
+    answerWithoutDelay();
     buckets = Files.createDirectories(directory.toAbsolutePath().resolve("buckets"));
-    backend = new S3Backend(address, buckets, directory.resolve("s3proxy.conf"));
+    var backend = new S3Backend(new InetSocketAddress(address, BACKEND_PORT));
+    Path settings = directory.resolve("s3proxy.conf");
+    s3proxy = Program.command(backend.command(buckets, settings, /* checksKeys= */ true)).start();
+    s3proxy.awaitLine("Started Server@", S3Backend.BOUND);
     filter = new S3Filter(backend, buckets);
     serve(HttpServer.create(), PORT);
+  }
+
+  /// Without this, each answer with a body waits 40 ms for a delayed acknowledgement.
+  static void answerWithoutDelay() {
+    System.setProperty("sun.net.httpserver.nodelay", "true");
   }
 
   /// Returns the URL without TLS.
@@ -90,7 +99,7 @@ public final class S3Server implements AutoCloseable {
   @Override
   public void close() {
     ports.forEach(port -> port.stop(0));
-    backend.close();
+    s3proxy.close();
     threads.close();
   }
 }

@@ -1,0 +1,79 @@
+package io.kvorum.testkit.s3;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// An S3 server like [S3Server], for the local Kubernetes. It accepts any keys, and starts s3proxy
+/// only when a call arrives, because most runs never make one.
+public final class OnDemandS3Server implements AutoCloseable {
+
+  private static final long POLL_MILLIS = 100;
+
+  /// Starts a process. Its owner also ends it.
+  @FunctionalInterface
+  public interface Starter {
+    Process start(List<String> command) throws IOException;
+  }
+
+  private final S3Backend backend;
+  private final S3Filter filter;
+  private final List<String> command;
+  private final Starter starter;
+  private final HttpServer server;
+  private @Nullable Process s3proxy;
+
+  /// Listens at `address`. s3proxy will take the port after it.
+  ///
+  /// @param buckets the directory that has a directory for each bucket
+  /// @param settings the file to which s3proxy's settings are written
+  public OnDemandS3Server(InetSocketAddress address, Path buckets, Path settings, Starter starter)
+      throws IOException {
+    this.backend =
+        new S3Backend(new InetSocketAddress(address.getAddress(), address.getPort() + 1));
+    this.filter = new S3Filter(backend, buckets);
+    this.command = backend.command(buckets, settings, /* checksKeys= */ false);
+    this.starter = starter;
+    S3Server.answerWithoutDelay();
+    this.server = HttpServer.create(address, 0);
+    server.createContext("/", this::handle);
+    server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
+    server.start();
+  }
+
+  private void handle(HttpExchange exchange) throws IOException {
+    try {
+      maybeStart();
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("stopped waiting for s3proxy");
+    }
+    filter.handle(exchange);
+  }
+
+  private synchronized void maybeStart() throws IOException, InterruptedException {
+    if (s3proxy != null && s3proxy.isAlive()) {
+      return;
+    }
+    Process started = starter.start(command);
+    s3proxy = started;
+    long end = System.nanoTime() + S3Backend.BOUND.toNanos();
+    while (!backend.listens()) {
+      if (started.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS) || System.nanoTime() > end) {
+        throw new IOException("s3proxy did not start");
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    server.stop(0);
+  }
+}
