@@ -45,7 +45,7 @@ public final class Kubelet implements AutoCloseable {
   private final PodWorker.Site site;
   private final Provisioner provisioner;
   private final ServiceProxy services;
-  private final LogServer logs;
+  private final ContainerLogs logs;
   private final Map<String, PodWorker> workers = new ConcurrentHashMap<>();
   private final Thread loop;
 
@@ -71,7 +71,7 @@ public final class Kubelet implements AutoCloseable {
             machine.warmsUp());
     this.provisioner = new Provisioner(cluster, volumes);
     this.services = new ServiceProxy(cluster);
-    this.logs = new LogServer(addresses.controlPlane(), tls, cluster.pods(), directory);
+    this.logs = new ContainerLogs(addresses.controlPlane(), tls, cluster.pods(), directory);
     // The Pods of a previous run have no process yet.
     cluster.pods().all().forEach(pod -> reportUnready(pod, "KubeletStarted"));
     this.loop = Thread.ofVirtual().name("kubelet").start(this::work);

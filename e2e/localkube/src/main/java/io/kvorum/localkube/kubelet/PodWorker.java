@@ -355,7 +355,7 @@ final class PodWorker {
         cpus.isEmpty() ? 0 : Quantity.thousandths(cpus),
         memoryBytes(run),
         directory,
-        LogServer.file(site.stateDirectory(), place.pod(), run.name(), run.nextRestartCount()));
+        ContainerLogs.file(site.stateDirectory(), place.pod(), run.name(), run.nextRestartCount()));
   }
 
   /// A JVM sizes its heap by its container's limit. Without root, no cgroup tells it that limit.

@@ -29,7 +29,7 @@ import javax.net.ssl.SSLParameters;
 
 /// The kubelet's port, at which the API server fetches `kubectl logs`. It understands `--follow`,
 /// `--tail` and `--previous`.
-final class LogServer implements AutoCloseable {
+final class ContainerLogs implements AutoCloseable {
 
   static final int PORT = 16_250;
 
@@ -42,7 +42,7 @@ final class LogServer implements AutoCloseable {
   private final WatchedResource pods;
   private final Path stateDirectory;
 
-  LogServer(String address, SSLContext tls, WatchedResource pods, Path stateDirectory)
+  ContainerLogs(String address, SSLContext tls, WatchedResource pods, Path stateDirectory)
       throws IOException {
     this.pods = pods;
     this.stateDirectory = stateDirectory;
