@@ -115,8 +115,8 @@ final class MemberAccess {
     return pods;
   }
 
-  /// An address that leads to a Pod's port, until this process ends. The local Kubernetes has no
-  /// port-forward, but its Pods are on this machine.
+  /// An address that leads to a Pod's port, until this process ends. The local Kubernetes forwards
+  /// ports only for kubectl, but its Pods are on this machine.
   synchronized InetSocketAddress reach(Pod pod, int port) {
     InetAddress address = InetAddress.ofLiteral(pod.getStatus().getPodIP());
     if (address.isLoopbackAddress()) {

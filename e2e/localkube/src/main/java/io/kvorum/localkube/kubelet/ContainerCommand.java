@@ -45,6 +45,19 @@ record ContainerCommand(List<String> arguments, Map<String, String> environment)
     return new ContainerCommand(List.copyOf(arguments), environment);
   }
 
+  /// Another command in the container that this one has started.
+  ContainerCommand exec(List<String> command, ImageCatalogue.Image image, Place place) {
+    var variables = new LinkedHashMap<>(environment);
+    // The default endpoint of ctl and etcdctl is on 127.0.0.1, which is the Pod only on a real
+    // node. They reject the variable together with the flag.
+    if (command.getFirst().matches("(.*/)?(etcd)?ctl")
+        && command.stream().noneMatch(word -> word.startsWith("--endpoints"))) {
+      variables.putIfAbsent("ETCDCTL_ENDPOINTS", place.address() + ":2379");
+    }
+    List<String> words = command.stream().map(word -> localised(word, place)).toList();
+    return new ContainerCommand(image.resolve(words), variables);
+  }
+
   private static List<String> expanded(
       JsonNode container, String field, Map<String, String> environment, Place place) {
     return Json.texts(container, field).stream()

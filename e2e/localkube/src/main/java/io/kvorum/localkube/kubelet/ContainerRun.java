@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// One container of a Pod, across restarts. Only the Pod's worker calls it. Probes and process
-/// exits are reported through volatile fields, and wake the worker.
+/// One container of a Pod, across restarts. Only the Pod's worker calls it, except [#exec]. Probes
+/// and process exits are reported through volatile fields, and wake the worker.
 final class ContainerRun {
 
   /// The first restart is immediate, and then the backoff doubles. The maximum is below Kubernetes'
@@ -59,6 +59,7 @@ final class ContainerRun {
   private CountDownLatch probing = new CountDownLatch(0);
   private volatile boolean started;
   private volatile boolean ready;
+  private volatile Optional<ContainerExec> exec = Optional.empty();
 
   /// `before` is the container's status from a previous run of the kubelet, or a missing node.
   ContainerRun(JsonNode container, JsonNode before, Dependencies around) {
@@ -101,6 +102,11 @@ final class ContainerRun {
     return state;
   }
 
+  /// The way into the container, while it runs.
+  Optional<ContainerExec> exec() {
+    return exec;
+  }
+
   boolean isReady() {
     return state instanceof Running && ready;
   }
@@ -123,6 +129,8 @@ final class ContainerRun {
 
   private void ended(Running run) {
     probing.countDown();
+    exec.ifPresent(ContainerExec::end);
+    exec = Optional.empty();
     ready = false;
     started = false;
     boolean hasOomKill = new ControlGroup(around.processName()).hasOomKill();
@@ -161,7 +169,8 @@ final class ContainerRun {
   }
 
   /// Starts a process.
-  void start(Processes.Start start, ContainerCommand.Place place) throws IOException {
+  void start(Processes.Start start, ImageCatalogue.Image image, ContainerCommand.Place place)
+      throws IOException {
     boolean again = last != null || state instanceof Ended;
     if (state instanceof Ended ended) {
       last = ended;
@@ -173,15 +182,17 @@ final class ContainerRun {
     }
     state = new Running(process, now(), message);
     var _ = process.onExit().thenRun(around.wake());
-    probe(process, place);
+    var inside = new ContainerExec(around.processes(), start, image, place);
+    exec = Optional.of(inside);
+    probe(process, place.address(), inside);
   }
 
-  private void probe(Process process, ContainerCommand.Place place) {
+  private void probe(Process process, String address, ContainerExec inside) {
     var stop = new CountDownLatch(1);
     probing = stop;
-    Optional<Probe> startup = Probe.of(container, "startupProbe", place);
-    Optional<Probe> liveness = Probe.of(container, "livenessProbe", place);
-    Optional<Probe> readiness = Probe.of(container, "readinessProbe", place);
+    Optional<Probe> startup = Probe.of(container, "startupProbe", address, inside);
+    Optional<Probe> liveness = Probe.of(container, "livenessProbe", address, inside);
+    Optional<Probe> readiness = Probe.of(container, "readinessProbe", address, inside);
     Thread.ofVirtual()
         .name("probe-" + around.processName())
         .start(() -> {

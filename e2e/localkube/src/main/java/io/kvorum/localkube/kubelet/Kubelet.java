@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// One kubelet for all nodes. It runs a worker for each Pod, provisions volumes, routes Services
-/// and serves logs. Every change triggers a full sync, which is cheap for one machine and cannot
-/// miss anything.
+/// and answers the API server. Every change triggers a full sync, which is cheap for one machine
+/// and cannot miss anything.
 public final class Kubelet implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Kubelet.class);
@@ -45,7 +45,7 @@ public final class Kubelet implements AutoCloseable {
   private final PodWorker.Site site;
   private final Provisioner provisioner;
   private final ServiceProxy services;
-  private final ContainerLogs logs;
+  private final KubeletServer server;
   private final Map<String, PodWorker> workers = new ConcurrentHashMap<>();
   private final Thread loop;
 
@@ -71,7 +71,7 @@ public final class Kubelet implements AutoCloseable {
             machine.warmsUp());
     this.provisioner = new Provisioner(cluster, volumes);
     this.services = new ServiceProxy(cluster);
-    this.logs = new ContainerLogs(addresses.controlPlane(), tls, cluster.pods(), directory);
+    this.server = new KubeletServer(tls, site, workers);
     // The Pods of a previous run have no process yet.
     cluster.pods().all().forEach(pod -> reportUnready(pod, "KubeletStarted"));
     this.loop = Thread.ofVirtual().name("kubelet").start(this::work);
@@ -152,7 +152,7 @@ public final class Kubelet implements AutoCloseable {
       Thread.currentThread().interrupt();
     }
     services.close();
-    logs.close();
+    server.close();
     cluster.close();
   }
 }

@@ -45,7 +45,7 @@ public final class Nodes {
 
   /// Gives the node the status that matches its annotation.
   ///
-  /// @param address where the [ContainerLogs] listens
+  /// @param address where the [KubeletServer] listens
   static void fillStatus(ObjectNode node, String address) {
     ObjectNode status = Json.with(node, "status");
     PodStatus.condition(status, "Ready", isLost(node) ? "Unknown" : "True", "NodeStatusUnknown");
@@ -56,7 +56,7 @@ public final class Nodes {
         .put("kernelVersion", System.getProperty("os.version"))
         .put("containerRuntimeVersion", "process://1");
     status.putArray("addresses").addObject().put("type", "InternalIP").put("address", address);
-    Json.with(status, "daemonEndpoints", "kubeletEndpoint").put("Port", ContainerLogs.PORT);
+    Json.with(status, "daemonEndpoints", "kubeletEndpoint").put("Port", KubeletServer.PORT);
     // Nothing is reserved for a Pod, so a node has room for any reasonable request.
     for (String field : List.of("capacity", "allocatable")) {
       Json.with(status, field)

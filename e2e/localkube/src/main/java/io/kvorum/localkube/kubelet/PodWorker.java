@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -99,6 +100,14 @@ final class PodWorker {
 
   void wake() {
     wakeUps.release();
+  }
+
+  /// The way into a container of the Pod, while that runs.
+  Optional<ContainerExec> exec(String container) {
+    return Stream.concat(init.stream(), main.stream())
+        .filter(run -> run.name().equals(container))
+        .findFirst()
+        .flatMap(ContainerRun::exec);
   }
 
   /// Marks the node as lost or recovered. On a lost node, processes die and no status is written.
@@ -302,7 +311,7 @@ final class PodWorker {
       var place =
           new ContainerCommand.Place(
               pod, address, site.volumes().mounts(run.spec(), bare), site.cluster());
-      run.start(launch(run, found.get(), place), place);
+      run.start(launch(run, found.get(), place), found.get(), place);
       site.cluster().event(pod, "Normal", "Started", "Started container " + run.name());
       return IDLE_POLL;
     } catch (Volumes.Unmountable e) {

@@ -37,16 +37,16 @@ record Probe(
 
   record TcpSocket(String address, int port) implements Check {}
 
-  record Exec(ContainerCommand line) implements Check {}
+  record Exec(List<String> command, ContainerExec inside) implements Check {}
 
   /// The container's probe of this kind, such as `startupProbe`, if it has one.
-  static Optional<Probe> of(JsonNode container, String kind, ContainerCommand.Place place) {
+  static Optional<Probe> of(JsonNode container, String kind, String address, ContainerExec inside) {
     JsonNode probe = Json.at(container, kind);
     return probe == null
         ? Optional.empty()
         : Optional.of(
             new Probe(
-                check(container, probe, place),
+                check(container, probe, address, inside),
                 (int) Json.number(probe, 0, "initialDelaySeconds"),
                 (int) Json.number(probe, 10, "periodSeconds"),
                 (int) Json.number(probe, 1, "timeoutSeconds"),
@@ -54,7 +54,7 @@ record Probe(
                 (int) Json.number(probe, 3, "failureThreshold")));
   }
 
-  private static Check check(JsonNode container, JsonNode probe, ContainerCommand.Place place) {
+  private static Check check(JsonNode container, JsonNode probe, String address, ContainerExec inside) {
     if (Json.has(probe, "httpGet")) {
       String scheme = Json.lower(Json.text(probe, "httpGet", "scheme"));
       String path = Json.text(probe, "httpGet", "path");
@@ -63,19 +63,16 @@ record Probe(
               "%s://%s:%d%s%s"
                   .formatted(
                       scheme.isEmpty() ? "http" : scheme,
-                      place.address(),
+                      address,
                       port(container, Json.text(probe, "httpGet", "port")),
                       path.startsWith("/") ? "" : "/",
                       path)));
     }
     if (Json.has(probe, "tcpSocket")) {
-      return new TcpSocket(place.address(), port(container, Json.text(probe, "tcpSocket", "port")));
+      return new TcpSocket(address, port(container, Json.text(probe, "tcpSocket", "port")));
     }
-    JsonNode exec = Json.at(probe, "exec");
-    if (exec != null) {
-      return new Exec(
-          ContainerCommand.of(
-              exec, new ImageCatalogue.Image(List.of(), ImageCatalogue.NamedHosts.MOUNT), place));
+    if (Json.has(probe, "exec")) {
+      return new Exec(Json.texts(probe, "exec", "command"), inside);
     }
     throw new ContainerCommand.Missing("a probe needs httpGet, tcpSocket or exec");
   }
@@ -125,10 +122,7 @@ record Probe(
   }
 
   private Optional<String> execFailure(Exec exec) throws IOException {
-    var builder = new ProcessBuilder(exec.line().arguments());
-    builder.environment().putAll(exec.line().environment());
-    builder.redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.DISCARD);
-    Process process = builder.start();
+    Process process = exec.inside().start(exec.command());
     try {
       if (!process.waitFor(timeoutSeconds, TimeUnit.SECONDS)) {
         return Optional.of("exec probe timed out");

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -84,24 +85,30 @@ public final class Processes implements AutoCloseable {
 
   /// Starts it; standard output and error are appended to the log.
   Process start(Start start) throws IOException {
+    return onStarter(start.line(), () -> startHere(start));
+  }
+
+  /// Starts another command in the directory and with the mounts of a container, but outside its
+  /// limits. Its input and output are pipes.
+  Process startBeside(Start container, ContainerCommand line) throws IOException {
+    return onStarter(line, () -> builder(List.of(), container, line).start());
+  }
+
+  private Process onStarter(ContainerCommand line, Callable<Process> start) throws IOException {
     try {
-      return starter.submit(() -> startHere(start)).get();
+      return starter.submit(start).get();
     } catch (ExecutionException e) {
-      throw new IOException(
-          "cannot start " + start.line().arguments() + ": " + e.getCause(), e.getCause());
+      throw new IOException("cannot start " + line.arguments() + ": " + e.getCause(), e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted while starting " + start.name(), e);
+      throw new IOException("interrupted while starting " + line.arguments(), e);
     }
   }
 
   private Process startHere(Start start) throws IOException {
     Files.createDirectories(start.log().getParent());
     Files.createDirectories(start.directory());
-    var builder = new ProcessBuilder(wrapped(start)).directory(start.directory().toFile());
-    Map<String, String> environment = builder.environment();
-    environment.keySet().retainAll(List.of("PATH", "LANG", "TZ", "JAVA_HOME", "HOME"));
-    environment.putAll(start.line().environment());
+    ProcessBuilder builder = builder(limits(start), start, start.line());
     builder.redirectErrorStream(true);
     builder.redirectOutput(ProcessBuilder.Redirect.appendTo(start.log().toFile()));
     builder.redirectInput(ProcessBuilder.Redirect.from(new File("/dev/null")));
@@ -110,7 +117,21 @@ public final class Processes implements AutoCloseable {
     return process;
   }
 
-  private List<String> wrapped(Start start) throws IOException {
+  private ProcessBuilder builder(List<String> limits, Start start, ContainerCommand line)
+      throws IOException {
+    var command = new ArrayList<>(limits);
+    command.addAll(mounts(start));
+    command.addAll(List.of("setpriv", "--pdeathsig", "KILL", "setsid"));
+    command.addAll(line.arguments());
+    var builder = new ProcessBuilder(command).directory(start.directory().toFile());
+    Map<String, String> environment = builder.environment();
+    environment.keySet().retainAll(List.of("PATH", "LANG", "TZ", "JAVA_HOME", "HOME"));
+    environment.putAll(line.environment());
+    return builder;
+  }
+
+  /// The words that run the command after them within the limits.
+  private static List<String> limits(Start start) {
     var command = new ArrayList<String>();
     if (start.cpuMillicores() > 0) {
       command.addAll(maybeLimit(start, group -> group.limitCpu(start.cpuMillicores())));
@@ -118,6 +139,12 @@ public final class Processes implements AutoCloseable {
     if (start.memoryBytes() > 0) {
       command.addAll(maybeLimit(start, group -> group.limitMemory(start.memoryBytes())));
     }
+    return command;
+  }
+
+  /// The words that run the command after them with the hosts file and the read-only directories.
+  private List<String> mounts(Start start) throws IOException {
+    var command = new ArrayList<String>();
     if ((start.hosts() != null || !start.readOnly().isEmpty()) && mayMount()) {
       command.addAll(List.of("unshare", unsharing));
       if (start.hosts() != null) {
@@ -128,8 +155,6 @@ public final class Processes implements AutoCloseable {
             shellStep("mount --bind \"$0\" \"$0\" && mount -o remount,bind,ro \"$0\"", directory));
       }
     }
-    command.addAll(List.of("setpriv", "--pdeathsig", "KILL", "setsid"));
-    command.addAll(start.line().arguments());
     return command;
   }
 
@@ -164,16 +189,25 @@ public final class Processes implements AutoCloseable {
 
   /// Cleans up after a process that has exited. Its children die with it, as in a container.
   void ended(String name, Process process) {
+    killChildren(process);
+    try {
+      new ControlGroup(name).close();
+      Files.deleteIfExists(pids.resolve(name));
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot clean up after the process " + name, e);
+    }
+  }
+
+  /// Kills what is left of the process group that a process has led.
+  static void killChildren(Process process) {
     try {
       new ProcessBuilder("sh", "-c", "kill -KILL -" + process.pid())
           .redirectError(ProcessBuilder.Redirect.DISCARD)
           .start()
           .onExit()
           .join();
-      new ControlGroup(name).close();
-      Files.deleteIfExists(pids.resolve(name));
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot clean up after the process " + name, e);
+      throw new UncheckedIOException("cannot kill the children of process " + process.pid(), e);
     }
   }
 

@@ -3,12 +3,18 @@ package io.kvorum.suite.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.Program;
+import io.kvorum.testkit.s3.S3Server;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 
 /// The nodes of the local Kubernetes, with shell scripts as Pods.
 @ExtendWith(SharedKubernetes.class)
@@ -81,6 +87,84 @@ final class KubeletIT {
     await("talker", "/status/containerStatuses/0/restartCount", "1");
     assertThat(kubernetes.kubectl("logs", "talker", "--previous", "--tail=1"))
         .isEqualTo("pid " + first.id() + "\n");
+  }
+
+  @Test
+  void exec_runsAsTheContainerStarted_andEndsWithIt() {
+    kubernetes.kubectl("create", "secret", "generic", "login", "--from-literal=word=first");
+    deploy(
+        "app",
+        container(
+            WAIT,
+            """
+            volumeMounts: [{name: login, mountPath: /etc/login}],
+            readinessProbe: {exec: {command: [sh, -c, 'test -f "$FILE"']}}, env: [
+              {name: FILE, value: /etc/login/word},
+              {name: WORD, valueFrom: {secretKeyRef: {name: login, key: word}}}]\
+            """),
+        "volumes: [{name: login, secret: {secretName: login}}]");
+    String script = "cat $FILE /etc/login/word -; echo oops >&2; exit 3";
+    String input = "0123456789".repeat(100_000);
+    Program.Result result =
+        kubernetes.tryKubectl(input, "exec", "-i", "deploy/app", "--", "sh", "-c", script);
+    assertThat(result.output()).isEqualTo("firstfirst" + input);
+    assertThat(result.errors()).startsWith("oops\n");
+    assertThat(result.exitCode()).isEqualTo(3);
+
+    kubernetes.kubectl("patch", "secret", "login", "-p", "{\"stringData\":{\"word\":\"second\"}}");
+    try (Program exec =
+        kubernetes.start("exec", "deploy/app", "--", "sh", "-c", "echo $WORD; " + WAIT)) {
+      exec.awaitLine("first", BOUND);
+      kubernetes.kubectl("rollout", "restart", "deploy/app");
+      assertThat(exec.awaitExit(BOUND)).isEqualTo(137);
+    }
+    kubernetes.kubectl("rollout", "status", "deploy/app");
+    assertThat(kubernetes.kubectl("exec", "deploy/app", "--", "printenv", "WORD"))
+        .isEqualTo("second\n");
+  }
+
+  @Test
+  void portForward_carriesConnections_andReportsAClosedPort() throws IOException {
+    String address = runningPod("forwarded", "");
+    try (Program forward = kubernetes.start("port-forward", "forwarded", ":8080")) {
+      forward.awaitLine("Forwarding from 127.0.0.1:", BOUND);
+      int port = Integer.parseInt(forward.output().split("[: ]", -1)[3]);
+      try (ServerSocket server = listen(address, 8080)) {
+        assertConnects("127.0.0.1", port, server);
+        assertConnects("127.0.0.1", port, server);
+      }
+      try (var _ = new Socket("127.0.0.1", port)) {
+        assertThat(forward.awaitExit(BOUND)).isNotZero();
+      }
+      assertThat(forward.errors()).contains("cannot connect to port 8080 of the Pod");
+    }
+  }
+
+  /// Nightly, because it starts s3proxy and several JVMs.
+  @Test
+  @Tag("nightly")
+  void ctlInAMember_backsUpToTheBucket_withAnyKeys_unlessItNamesAnEndpoint(
+      @TempDir Path directory) throws IOException {
+    deploy(
+        "member",
+        """
+        {name: main, image: kvorum/store, readinessProbe: {httpGet: {path: /health, port: 2379}}, env: [
+          {name: ETCD_LISTEN_CLIENT_URLS, value: 'http://0.0.0.0:2379'},
+          {name: ETCD_ADVERTISE_CLIENT_URLS, value: 'http://0.0.0.0:2379'},
+          {name: ETCD_LISTEN_PEER_URLS, value: 'http://0.0.0.0:2380'},
+          {name: AWS_ACCESS_KEY_ID, value: any}, {name: AWS_SECRET_ACCESS_KEY, value: any}]}\
+        """,
+        "");
+    String backup = "exec deploy/member -- ctl backup s3://backups/kubelet --s3-region=eu-west-1";
+    kubernetes.kubectl(backup.split(" ", -1));
+    assertThat(kubernetes.bucket().resolve("kubelet")).isNotEmptyDirectory();
+    try (var other = new S3Server(directory)) {
+      other.createBucket("backups");
+      String elsewhere = backup + " --s3-endpoint=" + other.endpoint();
+      assertThat(kubernetes.tryKubectl("", elsewhere.split(" ", -1)).errors())
+          .as("this server checks the keys")
+          .contains("InvalidAccessKeyId");
+    }
   }
 
   @Test
@@ -189,6 +273,48 @@ final class KubeletIT {
 
   private void pod(String name, String spec) {
     apply("Pod", name, spec);
+  }
+
+  /// Creates a Deployment of one Pod, and waits until that is ready.
+  private void deploy(String name, String container, String ofPod) {
+    kubernetes.apply(
+        """
+        apiVersion: apps/v1
+        kind: Deployment
+        metadata: {name: %1$s}
+        spec: {selector: {matchLabels: {app: %1$s}},
+          template: {metadata: {labels: {app: %1$s}}, spec: {containers: [%2$s], %3$s}}}
+        """
+            .formatted(name, container, ofPod));
+    kubernetes.kubectl("rollout", "status", "deploy/" + name);
+  }
+
+  /// Starts a Pod that does nothing, and returns its address, on which the test may listen.
+  private String runningPod(String name, String ofContainer) {
+    shell(name, WAIT, ofContainer, "");
+    await(name, "/status/containerStatuses/0/ready", "true");
+    return kubernetes.pod(name).at("/status/podIP").asText();
+  }
+
+  private static ServerSocket listen(String address, int port) throws IOException {
+    var server = new ServerSocket(port, 0, InetAddress.ofLiteral(address));
+    server.setSoTimeout((int) BOUND.toMillis());
+    return server;
+  }
+
+  /// A connection to the address reaches the server, and carries data and its end both ways.
+  private static void assertConnects(String address, int port, ServerSocket server)
+      throws IOException {
+    try (var client = new Socket(address, port)) {
+      client.setSoTimeout((int) BOUND.toMillis());
+      client.getOutputStream().write(new byte[] {1, 2, 3});
+      client.shutdownOutput();
+      try (Socket accepted = server.accept()) {
+        accepted.setSoTimeout((int) BOUND.toMillis());
+        accepted.getInputStream().transferTo(accepted.getOutputStream());
+      }
+      assertThat(client.getInputStream().readAllBytes()).containsExactly(1, 2, 3);
+    }
   }
 
   /// A Pod that runs a script once.

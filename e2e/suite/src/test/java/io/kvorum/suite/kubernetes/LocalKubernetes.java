@@ -89,6 +89,11 @@ class LocalKubernetes extends Kubernetes {
     return stateDirectory.resolve("env");
   }
 
+  /// The directory of the bucket `backups`.
+  Path bucket() {
+    return stateDirectory.resolve("buckets/backups");
+  }
+
   /// The API server's log of the requests of Pods.
   Path auditLog() {
     return stateDirectory.resolve("logs/audit.log");
