@@ -40,7 +40,7 @@ final class PodWorker {
       KubeletApi cluster,
       ImageCatalogue images,
       Addresses addresses,
-      HostsFile hosts,
+      HostsFiles hosts,
       Volumes volumes,
       Processes processes,
       Path stateDirectory,

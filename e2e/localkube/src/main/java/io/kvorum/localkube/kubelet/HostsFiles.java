@@ -23,13 +23,13 @@ import java.util.Map;
 /// The file is overwritten in place, without truncating it first. Other programs have it
 /// bind-mounted over `/etc/hosts`, so they would not see a renamed file, and they must never read
 /// an empty one.
-final class HostsFile {
+final class HostsFiles {
 
   private final Path file;
   private final Addresses addresses;
   private String written = "";
 
-  HostsFile(Path file, Addresses addresses) {
+  HostsFiles(Path file, Addresses addresses) {
     this.file = file;
     this.addresses = addresses;
     write("127.0.0.1 localhost\n");
