@@ -16,32 +16,58 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 
-/// A hosts file for the cluster. It lists the Pods that have a hostname and a subdomain, and the
-/// Services. A headless Service resolves to its Pods.
+/// The cluster's names, as a hosts file for each namespace that has Pods. A file lists the Pods
+/// that have a hostname and a subdomain, and the Services. A headless Service resolves to its Pods.
+/// The files differ only in which names also work without their namespace.
 ///
-/// The file is overwritten in place, without truncating it first. Other programs have it
-/// bind-mounted over `/etc/hosts`, so they would not see a renamed file, and they must never read
-/// an empty one.
+/// A file is overwritten in place, without truncating it first. Other programs have it bind-mounted
+/// over `/etc/hosts`, so they would not see a renamed file, and they must never read an empty one.
 final class HostsFiles {
 
-  private final Path file;
+  private record Host(String address, String name, String namespace) {
+
+    String line(String readersNamespace) {
+      String qualified = name + "." + namespace;
+      String all = qualified + ".svc.cluster.local " + qualified + ".svc " + qualified;
+      return address + " " + all + (namespace.equals(readersNamespace) ? " " + name : "") + "\n";
+    }
+  }
+
+  private final Path directory;
   private final Addresses addresses;
-  private String written = "";
 
-  HostsFiles(Path file, Addresses addresses) {
-    this.file = file;
+  /// What the file of each namespace lists.
+  private final Map<String, List<Host>> written = new HashMap<>();
+
+  HostsFiles(Path directory, Addresses addresses) {
+    this.directory = directory;
     this.addresses = addresses;
-    write("127.0.0.1 localhost\n");
   }
 
-  Path path() {
-    return file;
+  Path path(String namespace) {
+    return directory.resolve(namespace + ".hosts");
   }
 
-  /// Brings the file up to date.
+  /// Brings the files up to date.
   synchronized void update(List<ObjectNode> pods, List<ObjectNode> services) {
-    var text = new StringBuilder("127.0.0.1 localhost\n");
+    List<Host> hosts = hosts(pods, services);
+    Set<String> namespaces = pods.stream().map(Json::namespace).collect(Collectors.toSet());
+    written.keySet().retainAll(namespaces);
+    for (String namespace : namespaces) {
+      if (!hosts.equals(written.get(namespace))) {
+        var text = new StringBuilder("127.0.0.1 localhost\n");
+        hosts.forEach(host -> text.append(host.line(namespace)));
+        write(path(namespace), text.toString());
+        written.put(namespace, hosts);
+      }
+    }
+  }
+
+  private List<Host> hosts(List<ObjectNode> pods, List<ObjectNode> services) {
+    var hosts = new ArrayList<Host>();
     var byLabel = new HashMap<Map.Entry<String, JsonNode>, List<ObjectNode>>();
     for (ObjectNode pod : pods) {
       Json.fields(pod, "metadata", "labels")
@@ -49,17 +75,15 @@ final class HostsFiles {
       String hostname = Json.text(pod, "spec", "hostname");
       String subdomain = Json.text(pod, "spec", "subdomain");
       if (!hostname.isEmpty() && !subdomain.isEmpty()) {
-        line(text, addresses.ofPod(pod), hostname + "." + subdomain, Json.namespace(pod));
+        hosts.add(new Host(addresses.ofPod(pod), hostname + "." + subdomain, Json.namespace(pod)));
       }
     }
     for (ObjectNode service : services) {
       for (String address : addressesOf(service, candidates(service, byLabel))) {
-        line(text, address, Json.name(service), Json.namespace(service));
+        hosts.add(new Host(address, Json.name(service), Json.namespace(service)));
       }
     }
-    if (!written.contentEquals(text)) {
-      write(text.toString());
-    }
+    return hosts;
   }
 
   /// The Pods with the rarest label of the selector. To try all Pods for hundreds of Services would
@@ -82,19 +106,7 @@ final class HostsFiles {
                 .toList());
   }
 
-  private static void line(StringBuilder text, String address, String name, String namespace) {
-    String qualified = name + "." + namespace;
-    text.append(address)
-        .append(' ')
-        .append(qualified)
-        .append(".svc.cluster.local ")
-        .append(qualified)
-        .append(".svc ")
-        .append(qualified)
-        .append('\n');
-  }
-
-  private void write(String text) {
+  private static void write(Path file, String text) {
     ByteBuffer bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
     try (FileChannel channel =
         FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
@@ -103,7 +115,6 @@ final class HostsFiles {
         channel.write(bytes, bytes.position());
       }
       channel.truncate(length);
-      written = text;
     } catch (IOException e) {
       throw new UncheckedIOException("cannot write the hosts file " + file, e);
     }

@@ -57,7 +57,7 @@ public final class Kubelet implements AutoCloseable {
     nodes.forEach(node -> Nodes.register(client, node));
     this.cluster = KubeletApi.watch(client, changes::release);
     var volumes = new Volumes(directory);
-    var hosts = new HostsFiles(directory.resolve("hosts"), addresses);
+    var hosts = new HostsFiles(directory.resolve("pods"), addresses);
     this.site =
         new PodWorker.Site(
             cluster,

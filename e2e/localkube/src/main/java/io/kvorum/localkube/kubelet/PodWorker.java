@@ -352,14 +352,14 @@ final class PodWorker {
     }
     boolean mounted = image.namedHosts() == ImageCatalogue.NamedHosts.MOUNT;
     if (!mounted) {
-      String hosts = "-Djdk.net.hosts.file=" + site.hosts().path();
+      String hosts = "-Djdk.net.hosts.file=" + site.hosts().path(namespace);
       line.environment().putAll(Processes.launcherEnvironment(hosts + memoryFlag(run)));
     }
     String cpus = Json.text(run.spec(), "resources", "limits", "cpu");
     return new Processes.Start(
         uid + "-" + run.name(),
         line,
-        mounted ? site.hosts().path() : null,
+        mounted ? site.hosts().path(namespace) : null,
         Volumes.readOnly(run.spec(), place),
         cpus.isEmpty() ? 0 : Quantity.thousandths(cpus),
         memoryBytes(run),
