@@ -12,11 +12,9 @@ import java.net.Socket;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,16 +27,32 @@ final class ServiceProxy implements AutoCloseable {
   private static final int CONNECT_MILLIS = 5_000;
   private static final int BACKLOG = 1_024;
 
+  /// The socket for one port of a Service, and the thread that accepts its connections.
+  private record Listener(ServerSocket socket, Thread acceptor) {
+
+    /// The port is free only when the thread has left `accept`.
+    void close() {
+      discard(socket);
+      try {
+        acceptor.join();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
   /// One port of a Service.
   ///
   /// @param targetPort the name or number of the Pods' port
-  private record Route(
-      String namespace, String service, InetSocketAddress address, String targetPort) {}
+  private record Route(ObjectNode service, String targetPort) {}
 
   private final KubeletApi cluster;
 
-  /// Empty for a route whose port is taken or privileged.
-  private final Map<Route, Optional<ServerSocket>> listeners = new HashMap<>();
+  /// Empty for a port that is taken or privileged.
+  private final Map<InetSocketAddress, Optional<Listener>> listeners = new HashMap<>();
+
+  /// Each connection looks up its route, so that an edit of a Service needs no new listener.
+  private volatile Map<InetSocketAddress, Route> routes = Map.of();
 
   ServiceProxy(KubeletApi cluster) {
     this.cluster = cluster;
@@ -51,47 +65,49 @@ final class ServiceProxy implements AutoCloseable {
 
   /// Opens and closes listeners, so that they match the Services.
   synchronized void update() {
-    Set<Route> wanted = new HashSet<>();
-    cluster.services().all().forEach(service -> wanted.addAll(routes(service)));
-    listeners.forEach((route, listener) ->
-        listener.filter(_ -> !wanted.contains(route)).ifPresent(ServiceProxy::discard));
-    listeners.keySet().retainAll(wanted);
-    wanted.forEach(route -> listeners.computeIfAbsent(route, this::listen));
+    var wanted = new HashMap<InetSocketAddress, Route>();
+    cluster.services().all().forEach(service -> addRoutes(service, wanted));
+    routes = wanted;
+    listeners.forEach((address, listener) ->
+        listener.filter(_ -> !wanted.containsKey(address)).ifPresent(Listener::close));
+    listeners.keySet().retainAll(wanted.keySet());
+    wanted.keySet().forEach(address -> listeners.computeIfAbsent(address, this::listen));
   }
 
-  private static List<Route> routes(ObjectNode service) {
+  private static void addRoutes(ObjectNode service, Map<InetSocketAddress, Route> routes) {
     Optional<String> ip = clusterIp(service);
     if (ip.isEmpty() || !Json.has(service, "spec", "selector")) {
-      return List.of();
+      return;
     }
-    return Json.items(service, "spec", "ports").stream()
-        .filter(port -> Json.text(port, "protocol").equals("TCP"))
-        .map(port ->
-            new Route(
-                Json.namespace(service),
-                Json.name(service),
-                new InetSocketAddress(ip.get(), port.path("port").asInt()),
-                Json.text(port, "targetPort")))
-        .toList();
+    for (JsonNode port : Json.items(service, "spec", "ports")) {
+      if (Json.text(port, "protocol").equals("TCP")) {
+        routes.put(
+            new InetSocketAddress(ip.get(), port.path("port").asInt()),
+            new Route(service, Json.text(port, "targetPort")));
+      }
+    }
   }
 
-  private Optional<ServerSocket> listen(Route route) {
+  private Optional<Listener> listen(InetSocketAddress address) {
     try {
-      InetSocketAddress address = route.address();
-      var listener = new ServerSocket(address.getPort(), BACKLOG, address.getAddress());
-      Thread.ofVirtual().start(() -> accept(listener, route));
-      return Optional.of(listener);
+      var socket = new ServerSocket(address.getPort(), BACKLOG, address.getAddress());
+      return Optional.of(
+          new Listener(socket, Thread.ofVirtual().start(() -> accept(socket, address))));
     } catch (IOException e) {
-      LOG.warn("cannot route {} of the Service {}: {}", route.address(), route.service(), e + "");
+      LOG.warn(
+          "a Service cannot listen on {}:{}: {}",
+          address.getHostString(),
+          address.getPort(),
+          e.getMessage());
       return Optional.empty();
     }
   }
 
-  private void accept(ServerSocket listener, Route route) {
+  private void accept(ServerSocket listener, InetSocketAddress address) {
     try {
       while (true) {
         Socket client = listener.accept();
-        Thread.ofVirtual().start(() -> serve(client, route));
+        Thread.ofVirtual().start(() -> serve(client, address));
       }
     } catch (IOException _) {
       // The listener is closed.
@@ -99,8 +115,8 @@ final class ServiceProxy implements AutoCloseable {
   }
 
   /// Without a Pod that answers, the client sees its connection close.
-  private void serve(Socket client, Route route) {
-    for (InetSocketAddress backend : backends(route)) {
+  private void serve(Socket client, InetSocketAddress address) {
+    for (InetSocketAddress backend : backends(address)) {
       try (var pod = new Socket()) {
         pod.connect(backend, CONNECT_MILLIS);
         Thread requests = Thread.ofVirtual().start(() -> copy(client, pod));
@@ -108,23 +124,26 @@ final class ServiceProxy implements AutoCloseable {
         requests.join();
         break;
       } catch (IOException | InterruptedException e) {
-        LOG.debug("cannot connect the Service {} to {}", route.service(), backend, e);
+        LOG.debug("cannot connect the Service at {} to {}", address, backend, e);
       }
     }
     discard(client);
   }
 
-  /// The Service's Pods, in a random order.
-  private List<InetSocketAddress> backends(Route route) {
+  /// The Pods behind a Service's port, in a random order.
+  private List<InetSocketAddress> backends(InetSocketAddress address) {
     var backends = new ArrayList<InetSocketAddress>();
-    Optional<ObjectNode> service = cluster.services().get(route.namespace(), route.service());
+    Route route = routes.get(address);
+    if (route == null) {
+      return backends;
+    }
     for (ObjectNode pod : cluster.pods().all()) {
-      String address = Json.text(pod, "status", "podIP");
-      if (service.isPresent() && PodJson.serves(pod, service.get()) && !address.isEmpty()) {
+      String podIp = Json.text(pod, "status", "podIP");
+      if (PodJson.serves(pod, route.service()) && !podIp.isEmpty()) {
         Json.items(pod, "spec", "containers").stream()
             .flatMap(container -> PodJson.port(container, route.targetPort()).stream())
             .findFirst()
-            .ifPresent(port -> backends.add(new InetSocketAddress(address, port)));
+            .ifPresent(port -> backends.add(new InetSocketAddress(podIp, port)));
       }
     }
     Collections.shuffle(backends);
@@ -153,6 +172,6 @@ final class ServiceProxy implements AutoCloseable {
 
   @Override
   public synchronized void close() {
-    listeners.values().forEach(listener -> listener.ifPresent(ServiceProxy::discard));
+    listeners.values().forEach(listener -> listener.ifPresent(Listener::close));
   }
 }

@@ -140,6 +140,45 @@ final class KubeletIT {
     }
   }
 
+  @Test
+  void service_followsItsPortsAndItsSelector() throws IOException {
+    String one = runningPod("blue", "ports: [{name: web, containerPort: 8081}]");
+    String other = runningPod("green", "ports: [{name: web, containerPort: 8082}]");
+    kubernetes.kubectl("label", "pod", "blue", "color=blue");
+    kubernetes.kubectl("label", "pod", "green", "color=green");
+    assertRoutes("blue", 7000, "8080", listen(one, 8080));
+    assertRoutes("blue", 7000, "web", listen(one, 8081));
+    assertRoutes("green", 7000, "web", listen(other, 8082));
+    assertRoutes("green", 7001, "8083", listen(other, 8083));
+    assertRoutes("blue", 7000, "8084", listen(one, 8084));
+  }
+
+  /// Gives the Service these settings, and waits until it leads to the server.
+  private void assertRoutes(String color, int port, String targetPort, ServerSocket server)
+      throws IOException {
+    try (server) {
+      apply(
+          "Service",
+          "colors",
+          "selector: {color: %s}, ports: [{port: %d, targetPort: %s}]"
+              .formatted(color, port, targetPort));
+      String address =
+          kubernetes.kubectl("get", "service", "colors", "-o", "jsonpath={.spec.clusterIP}");
+      server.setSoTimeout(1_000);
+      Kubernetes.await(
+          "the Service leads to " + server,
+          BOUND,
+          () -> {
+            try (var _ = new Socket(address, port);
+                var _ = server.accept()) {
+              return true;
+            } catch (IOException _) {
+              return false;
+            }
+          });
+    }
+  }
+
   /// Nightly, because it starts s3proxy and several JVMs.
   @Test
   @Tag("nightly")
