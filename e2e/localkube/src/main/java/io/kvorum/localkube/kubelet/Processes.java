@@ -162,7 +162,8 @@ public final class Processes implements AutoCloseable {
     try {
       return limit.apply(new ControlGroup(start.name()));
     } catch (UncheckedIOException e) {
-      LOG.warn("a limit of {} is not enforced: {}", start.name(), e.getMessage());
+      // Without root this is normal, and the user has nothing to do about it.
+      LOG.debug("a limit of {} is not enforced", start.name(), e);
       return List.of();
     }
   }
