@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -131,6 +132,8 @@ public final class ApiClient implements AutoCloseable {
         throw new ApiException(response.statusCode(), "cannot watch " + path);
       }
       lines.map(Json::parse).forEach(events);
+    } catch (UncheckedIOException e) {
+      throw new ApiException("the watch of " + path + " broke", new IOException(e));
     }
   }
 

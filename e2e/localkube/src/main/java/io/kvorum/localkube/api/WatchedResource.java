@@ -92,7 +92,8 @@ public final class WatchedResource implements AutoCloseable {
   private void pauseAfter(RuntimeException failure) {
     try {
       Thread.sleep(RETRY);
-      LOG.warn("cannot watch {}, will retry: {}", resource, failure.getMessage());
+      LOG.atLevel(ApiException.levelOf(failure))
+          .log("cannot watch {}, will retry: {}", resource, failure.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -11,9 +11,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -33,6 +40,9 @@ final class ControlPlane implements AutoCloseable {
 
   private static final Duration START_BOUND = Duration.ofMinutes(3);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+  /// A program's connections break a moment before its exit is known.
+  private static final long EXIT_NOTICE_MILLIS = 1_000;
 
   /// The endpoint controllers are not among them, because endpoints cannot be loopback addresses.
   private static final String CONTROLLERS =
@@ -54,8 +64,13 @@ final class ControlPlane implements AutoCloseable {
   private final Credentials credentials;
   private final Addresses addresses;
   private final Processes processes;
-  private final Map<String, Process> running = new LinkedHashMap<>();
-  private volatile boolean serving;
+  private final List<Process> running = new CopyOnWriteArrayList<>();
+
+  /// Describes the first program that has exited by itself.
+  private final CompletableFuture<String> firstExit = new CompletableFuture<>();
+
+  private volatile boolean supervising;
+  private volatile boolean closed;
 
   ControlPlane(StateDir directory, Addresses addresses, Processes processes) {
     this.directory = directory;
@@ -75,6 +90,11 @@ final class ControlPlane implements AutoCloseable {
   /// Starts the four programs. The API server is ready when this returns.
   void start(KubernetesPrograms programs, Path launcher, ApiClient client)
       throws IOException, InterruptedException {
+    supervise(() -> startInOrder(programs, launcher, client));
+  }
+
+  private void startInOrder(KubernetesPrograms programs, Path launcher, ApiClient client)
+      throws IOException, InterruptedException {
     Files.writeString(directory.server("audit.yaml"), AUDIT_POLICY);
     // This store is never busy for long enough to repay the optimizing compiler.
     run("store", store(launcher), Processes.launcherEnvironment("-XX:TieredStopAtLevel=1"));
@@ -84,7 +104,6 @@ final class ControlPlane implements AutoCloseable {
     awaitReady("kube-apiserver", client::isReady);
     runKubernetes(programs, "kube-controller-manager", component(controllerManager()));
     runKubernetes(programs, "kube-scheduler", component(List.of()));
-    serving = true;
   }
 
   private List<String> store(Path launcher) {
@@ -165,22 +184,52 @@ final class ControlPlane implements AutoCloseable {
       throws IOException {
     Files.deleteIfExists(log(name));
     Process process = processes.start(name, command, environment, log(name));
-    running.put(name, process);
-    var _ = process.onExit().thenRun(() -> maybeReportExit(name, process));
+    running.add(process);
+    var _ = process.onExit().thenRun(() -> exited(name, process));
   }
 
   private Path log(String name) {
     return directory.logs().resolve(name + ".log");
   }
 
-  private void maybeReportExit(String name, Process process) {
-    if (serving) {
-      LOG.error("{}. Stop './kvorum up' and start it again.", exit(name, process));
+  private void exited(String name, Process process) {
+    if (closed) {
+      return;
     }
+    String exit = Processes.describeExit(name, process, log(name));
+    if (!supervising) {
+      LOG.error("{}\nStop './kvorum up' and start it again.", exit);
+    }
+    firstExit.complete(exit);
   }
 
-  private String exit(String name, Process process) {
-    return name + " exited with code " + process.exitValue() + "; see " + log(name);
+  /// Runs work that needs the programs, and fails as soon as one of them exits. The work itself may
+  /// not notice for minutes, as when another program has the API server's port and never answers.
+  void supervise(Work work) throws IOException, InterruptedException {
+    var task =
+        new FutureTask<Boolean>(() -> {
+          work.run();
+          return true;
+        });
+    supervising = true;
+    var _ = firstExit.thenRun(() -> task.cancel(/* mayInterruptIfRunning= */ true));
+    Thread.ofVirtual().name("start-up").start(task);
+    try {
+      task.get();
+    } catch (CancellationException | ExecutionException e) {
+      throw new IOException(explain(e), e);
+    }
+    supervising = false;
+  }
+
+  /// The exit of a program says more than the failure that it has caused.
+  private String explain(Exception failure) throws InterruptedException {
+    try {
+      return firstExit.get(EXIT_NOTICE_MILLIS, TimeUnit.MILLISECONDS);
+    } catch (TimeoutException | ExecutionException _) {
+      Throwable cause = Objects.requireNonNullElse(failure.getCause(), failure);
+      return Objects.requireNonNullElse(cause.getMessage(), cause.toString());
+    }
   }
 
   private boolean storeListens() {
@@ -195,11 +244,6 @@ final class ControlPlane implements AutoCloseable {
       throws IOException, InterruptedException {
     long end = System.nanoTime() + START_BOUND.toNanos();
     while (!isReady.getAsBoolean()) {
-      for (Map.Entry<String, Process> each : running.entrySet()) {
-        if (!each.getValue().isAlive()) {
-          throw new IOException(exit(each.getKey(), each.getValue()));
-        }
-      }
       if (System.nanoTime() > end) {
         throw new IOException(name + " did not become ready; see " + log(name));
       }
@@ -211,8 +255,8 @@ final class ControlPlane implements AutoCloseable {
   /// keep no state. A graceful stop of the API server would wait a minute for its watches.
   @Override
   public void close() {
-    serving = false;
-    for (Process process : List.copyOf(running.values()).reversed()) {
+    closed = true;
+    for (Process process : running.reversed()) {
       process.destroyForcibly().onExit().join();
     }
   }

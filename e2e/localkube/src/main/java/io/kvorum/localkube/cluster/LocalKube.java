@@ -115,6 +115,11 @@ public final class LocalKube implements AutoCloseable {
     return kubelet.pods();
   }
 
+  /// Runs work, and fails as soon as a program of the control plane exits.
+  public void supervise(Work work) throws IOException, InterruptedException {
+    controlPlane.supervise(work);
+  }
+
   /// Starts the console, and returns the log in which it prints its link.
   public Path startConsole() throws IOException {
     Path log = directory.logs().resolve("console.log");

@@ -59,7 +59,7 @@ final class ObjectStorage implements AutoCloseable {
 
   private void maybeReportExit(Process process) {
     if (!closed) {
-      LOG.error("s3proxy exited with code {}; see {}", process.exitValue(), log);
+      LOG.error("{}", Processes.describeExit("s3proxy", process, log));
     }
   }
 

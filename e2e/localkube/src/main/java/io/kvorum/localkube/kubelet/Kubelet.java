@@ -91,7 +91,8 @@ public final class Kubelet implements AutoCloseable {
           sync();
         } catch (ApiException | UncheckedIOException e) {
           Thread.sleep(RETRY);
-          LOG.warn("cannot sync the nodes, will retry: {}", e.getMessage());
+          LOG.atLevel(ApiException.levelOf(e))
+              .log("cannot sync the nodes, will retry: {}", e.getMessage());
           changes.release();
         }
       }

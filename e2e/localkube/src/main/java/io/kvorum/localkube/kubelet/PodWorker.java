@@ -2,6 +2,7 @@ package io.kvorum.localkube.kubelet;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.localkube.api.ApiException;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.json.PodJson;
 import java.io.IOException;
@@ -147,7 +148,8 @@ final class PodWorker {
         more = syncPod();
       } catch (RuntimeException e) {
         // The failure may come from a change in progress, so retry.
-        LOG.warn("cannot sync Pod {}/{}, will retry", namespace, name, e);
+        LOG.atLevel(ApiException.levelOf(e))
+            .log("cannot sync Pod {}/{}, will retry", namespace, name, e);
         await(RETRY);
       }
     }

@@ -15,6 +15,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,6 +32,9 @@ public final class Processes implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Processes.class);
 
   private static final long KILL_TIMEOUT_SECONDS = 10;
+
+  private static final int LAST_WORDS_LINES = 3;
+  private static final int LAST_WORDS_BYTES = 4 << 10;
 
   private final Path pids;
 
@@ -186,6 +190,17 @@ public final class Processes implements AutoCloseable {
       }
     }
     return mayMount;
+  }
+
+  /// Says how a process has ended, with the last lines of its log.
+  public static String describeExit(String name, Process process, Path log) {
+    List<String> lines = TerminationMessage.tail(log, LAST_WORDS_BYTES).lines().toList();
+    String exit = name + " exited with code " + process.exitValue() + ".";
+    return lines.isEmpty()
+        ? exit
+        : lines.stream()
+            .skip(Math.max(0, lines.size() - LAST_WORDS_LINES))
+            .collect(Collectors.joining("\n  ", exit + " Its log " + log + " ends with:\n  ", ""));
   }
 
   /// Cleans up after a process that has exited. Its children die with it, as in a container.

@@ -59,7 +59,7 @@ record TerminationMessage(Path file, Path log, boolean fallsBackToLog, Map<Strin
     return message;
   }
 
-  private static String tail(Path file, int maxBytes) {
+  static String tail(Path file, int maxBytes) {
     try (var in = new RandomAccessFile(file.toFile(), "r")) {
       long length = in.length();
       byte[] bytes = new byte[(int) Math.min(length, maxBytes)];
@@ -67,7 +67,7 @@ record TerminationMessage(Path file, Path log, boolean fallsBackToLog, Map<Strin
       in.readFully(bytes);
       return new String(bytes, StandardCharsets.UTF_8);
     } catch (IOException e) {
-      return "Error on reading termination message: " + e.getMessage();
+      return "cannot read the file: " + e.getMessage();
     }
   }
 }

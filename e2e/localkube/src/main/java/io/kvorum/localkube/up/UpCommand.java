@@ -136,7 +136,7 @@ public final class UpCommand implements Callable<Integer> {
     var stopped = new CountDownLatch(1);
     Runtime.getRuntime()
         .addShutdownHook(Thread.ofPlatform().unstarted(() -> stop(kubernetes, stopped)));
-    serve(kubernetes, progress);
+    kubernetes.supervise(() -> serve(kubernetes, progress));
     stopped.await();
     return 0;
   }

@@ -3,9 +3,13 @@ package io.kvorum.suite.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.suite.charts.Chart;
+import io.kvorum.suite.charts.KubernetesTools;
 import io.kvorum.suite.history.StoreClient;
+import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,6 +27,8 @@ final class UpIT {
 
   /// What a program ends with that SIGINT has stopped.
   private static final int INTERRUPTED = 130;
+
+  private static final int API_PORT = 16_443;
 
   @Test
   void up_survivesKill_andLeavesNothingRunning(@TempDir Path directory) throws IOException {
@@ -48,6 +54,26 @@ final class UpIT {
       for (Path left : List.of(ofLocal, state.resolve("local"), state)) {
         Files.delete(left);
       }
+    }
+  }
+
+  /// The other program accepts connections, but never answers.
+  @Test
+  void up_failsAtOnce_ifTheApiServersPortIsTaken(@TempDir Path directory) throws IOException {
+    KubernetesTools.directory();
+    Path state = directory.resolve("state");
+    try (Program up = Program.kvorum("up", "--state-dir=" + state, "--no-operator").start()) {
+      Path addresses = state.resolve("server/addresses");
+      up.awaitWhileAlive("it has an address", BOUND, () -> Files.exists(addresses));
+      String address = Files.readString(addresses).split(" ", 2)[0];
+      try (var _ = new ServerSocket(API_PORT, 0, InetAddress.ofLiteral(address))) {
+        Path log = state.resolve("logs/kube-apiserver.log");
+        Await.until("the API server has spoken", BOUND, () -> log.toFile().length() > 0);
+        assertThat(up.awaitExit(Duration.ofSeconds(30))).isEqualTo(1);
+      }
+      assertThat(up.errors())
+          .startsWith("kvorum: kube-apiserver exited with code 1.")
+          .contains(address + ":" + API_PORT, "address already in use");
     }
   }
 
