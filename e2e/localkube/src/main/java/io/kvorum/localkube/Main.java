@@ -38,7 +38,7 @@ public final class Main {
 
   private Main() {}
 
-  /// Exit codes: 0 done, 1 failed (one line on stderr says why), 2 wrong usage.
+  /// Exit codes: 0 done, 1 failed (stderr says why), 2 wrong usage.
   public static void main(String[] args) {
     quietLogs();
     CommandLine program = new CommandLine(new Main());
@@ -47,7 +47,9 @@ public final class Main {
     showVersion(program, "kvorum " + version());
     program.setParameterExceptionHandler((failure, _) -> wrongUsage(failure));
     program.setExecutionExceptionHandler((failure, command, _) -> {
-      command.getErr().println("kvorum: " + message(failure));
+      if (!isStopping()) {
+        command.getErr().println("kvorum: " + message(failure));
+      }
       return 1;
     });
     System.exit(program.execute(args));
@@ -71,6 +73,17 @@ public final class Main {
         .getErr()
         .println("kvorum: " + failure.getMessage() + "; see ./" + command + " --help");
     return 2;
+  }
+
+  /// Whether a signal is ending the program. The command then fails because Kubernetes stops under
+  /// it, which is what the user has asked for.
+  private static boolean isStopping() {
+    try {
+      Runtime.getRuntime().removeShutdownHook(Thread.currentThread());
+      return false;
+    } catch (IllegalStateException _) {
+      return true;
+    }
   }
 
   private static String message(Exception failure) {

@@ -9,11 +9,11 @@ import io.kvorum.localkube.kubelet.Kubelet;
 import io.kvorum.localkube.kubelet.Processes;
 import io.kvorum.localkube.programs.KubernetesPrograms;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
@@ -133,7 +133,7 @@ public final class LocalKube implements AutoCloseable {
     return log;
   }
 
-  /// Runs kubectl, which must succeed.
+  /// Runs kubectl, which must succeed. Ctrl-C does not reach it, so that is never its failure.
   public void kubectl(String... arguments) throws IOException, InterruptedException {
     var command = new ArrayList<String>();
     command.add(programs.of("kubectl").toString());
@@ -141,11 +141,12 @@ public final class LocalKube implements AutoCloseable {
     command.add("--kubeconfig=" + directory.kubeconfig());
     command.add("--cache-dir=" + directory.server("cache"));
     command.add("--request-timeout=1m");
-    Process kubectl =
-        new ProcessBuilder(command).redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
-    String errors = new String(kubectl.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
+    Path log = directory.logs().resolve("kubectl.log");
+    Files.deleteIfExists(log);
+    Process kubectl = processes.start("kubectl", command, Map.of(), log);
     if (kubectl.waitFor() != 0) {
-      throw new IOException("kubectl " + String.join(" ", arguments) + ": " + errors.strip());
+      String name = "kubectl " + String.join(" ", arguments);
+      throw new IOException(Processes.describeExit(name, kubectl, log));
     }
   }
 

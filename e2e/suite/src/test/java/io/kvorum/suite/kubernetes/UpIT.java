@@ -77,6 +77,19 @@ final class UpIT {
     }
   }
 
+  /// Nightly, because it starts another Kubernetes.
+  @Test
+  @Tag("nightly")
+  void up_endsQuietly_ifItIsInterruptedHalfWay(@TempDir Path directory) {
+    KubernetesTools.directory();
+    try (Program up = Program.kvorum("up", "--state-dir=" + directory.resolve("state")).start()) {
+      up.awaitLine("operator is starting", BOUND);
+      up.signal("INT");
+      assertThat(up.awaitExit(BOUND)).isEqualTo(INTERRUPTED);
+      assertThat(up.errors()).doesNotContain("kvorum:", "Exception");
+    }
+  }
+
   /// A start in the foreground replaces what the killed one left and goes on with its data; Ctrl-C
   /// ends all of it.
   private static void interrupted(LocalKubernetes kubernetes, List<Long> left) {
