@@ -22,7 +22,8 @@ final class NextSteps {
         text.append(commands(Json.name(cluster), address.get() + CLIENT_PORT, members));
       }
     }
-    return text.toString();
+    text.append("\nThen try a cluster for production, with three zones, TLS and backups:\n");
+    return text.append("  docs/run/production.md\n").toString();
   }
 
   private static String commands(String cluster, String endpoint, List<ObjectNode> members) {
