@@ -9,11 +9,11 @@ import io.kvorum.localkube.kubelet.Kubelet;
 import io.kvorum.localkube.kubelet.Processes;
 import io.kvorum.localkube.programs.KubernetesPrograms;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
@@ -23,7 +23,8 @@ import java.util.stream.IntStream;
 /// its processes and keeps the state. They also end with this process, however that ends.
 public final class LocalKube implements AutoCloseable {
 
-  public static final int DEFAULT_NODES = 5;
+  /// Two in each zone, so that a member whose node is lost can be replaced in its zone.
+  public static final int DEFAULT_NODES = 6;
 
   private final StateDir directory;
   private final KubernetesPrograms programs;
@@ -31,6 +32,7 @@ public final class LocalKube implements AutoCloseable {
   private final Processes processes;
   private final Addresses addresses;
   private final ControlPlane controlPlane;
+  private final ObjectStorage storage;
   private final ApiClient api;
   private final Kubelet kubelet;
 
@@ -45,6 +47,7 @@ public final class LocalKube implements AutoCloseable {
     processes.killOrphans();
     this.addresses = new Addresses(directory.server("addresses"), new SplittableRandom());
     this.controlPlane = new ControlPlane(directory, addresses, processes);
+    this.storage = new ObjectStorage(directory, addresses.controlPlane(), processes);
     Credentials credentials = directory.credentials();
     credentials.issueIfAbsent(addresses.controlPlane());
     credentials.writeKubeconfig(directory.kubeconfig(), controlPlane.url());
@@ -56,7 +59,12 @@ public final class LocalKube implements AutoCloseable {
             api,
             credentials.tls(),
             new Kubelet.Machine(
-                new ImageCatalogue(launcher), addresses, processes, directory.root(), warmsUp),
+                new ImageCatalogue(launcher),
+                addresses,
+                processes,
+                directory.root(),
+                storage.url(),
+                warmsUp),
             IntStream.rangeClosed(1, nodes).mapToObj(i -> "node-" + i).toList());
   }
 
@@ -107,6 +115,11 @@ public final class LocalKube implements AutoCloseable {
     return kubelet.pods();
   }
 
+  /// Runs work, and fails as soon as a program of the control plane exits.
+  public void supervise(Work work) throws IOException, InterruptedException {
+    controlPlane.supervise(work);
+  }
+
   /// Starts the console, and returns the log in which it prints its link.
   public Path startConsole() throws IOException {
     Path log = directory.logs().resolve("console.log");
@@ -120,7 +133,7 @@ public final class LocalKube implements AutoCloseable {
     return log;
   }
 
-  /// Runs kubectl, which must succeed.
+  /// Runs kubectl, which must succeed. Ctrl-C does not reach it, so that is never its failure.
   public void kubectl(String... arguments) throws IOException, InterruptedException {
     var command = new ArrayList<String>();
     command.add(programs.of("kubectl").toString());
@@ -128,11 +141,12 @@ public final class LocalKube implements AutoCloseable {
     command.add("--kubeconfig=" + directory.kubeconfig());
     command.add("--cache-dir=" + directory.server("cache"));
     command.add("--request-timeout=1m");
-    Process kubectl =
-        new ProcessBuilder(command).redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
-    String errors = new String(kubectl.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
+    Path log = directory.logs().resolve("kubectl.log");
+    Files.deleteIfExists(log);
+    Process kubectl = processes.start("kubectl", command, Map.of(), log);
     if (kubectl.waitFor() != 0) {
-      throw new IOException("kubectl " + String.join(" ", arguments) + ": " + errors.strip());
+      String name = "kubectl " + String.join(" ", arguments);
+      throw new IOException(Processes.describeExit(name, kubectl, log));
     }
   }
 
@@ -140,6 +154,7 @@ public final class LocalKube implements AutoCloseable {
   @Override
   public void close() {
     kubelet.close();
+    storage.close();
     api.close();
     controlPlane.close();
     processes.killOrphans();

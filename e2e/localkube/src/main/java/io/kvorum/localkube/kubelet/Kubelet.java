@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// One kubelet for all nodes. It runs a worker for each Pod, provisions volumes, routes Services
-/// and serves logs. Every change triggers a full sync, which is cheap for one machine and cannot
-/// miss anything.
+/// and answers the API server. Every change triggers a full sync, which is cheap for one machine
+/// and cannot miss anything.
 public final class Kubelet implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Kubelet.class);
@@ -30,12 +30,14 @@ public final class Kubelet implements AutoCloseable {
 
   /// What the kubelet uses of this machine.
   ///
+  /// @param s3Url where Pods find S3 unless they name another endpoint
   /// @param warmsUp whether members keep their warm-up, which takes a core each
   public record Machine(
       ImageCatalogue images,
       Addresses addresses,
       Processes processes,
       Path stateDirectory,
+      String s3Url,
       boolean warmsUp) {}
 
   private final Semaphore changes = new Semaphore(0);
@@ -43,7 +45,7 @@ public final class Kubelet implements AutoCloseable {
   private final PodWorker.Site site;
   private final Provisioner provisioner;
   private final ServiceProxy services;
-  private final LogServer logs;
+  private final KubeletServer server;
   private final Map<String, PodWorker> workers = new ConcurrentHashMap<>();
   private final Thread loop;
 
@@ -55,7 +57,7 @@ public final class Kubelet implements AutoCloseable {
     nodes.forEach(node -> Nodes.register(client, node));
     this.cluster = KubeletApi.watch(client, changes::release);
     var volumes = new Volumes(directory);
-    var hosts = new HostsFile(directory.resolve("hosts"), addresses);
+    var hosts = new HostsFiles(directory.resolve("pods"), addresses);
     this.site =
         new PodWorker.Site(
             cluster,
@@ -65,10 +67,11 @@ public final class Kubelet implements AutoCloseable {
             volumes,
             machine.processes(),
             directory,
+            machine.s3Url(),
             machine.warmsUp());
     this.provisioner = new Provisioner(cluster, volumes);
     this.services = new ServiceProxy(cluster);
-    this.logs = new LogServer(addresses.controlPlane(), tls, cluster.pods(), directory);
+    this.server = new KubeletServer(tls, site, workers);
     // The Pods of a previous run have no process yet.
     cluster.pods().all().forEach(pod -> reportUnready(pod, "KubeletStarted"));
     this.loop = Thread.ofVirtual().name("kubelet").start(this::work);
@@ -88,7 +91,8 @@ public final class Kubelet implements AutoCloseable {
           sync();
         } catch (ApiException | UncheckedIOException e) {
           Thread.sleep(RETRY);
-          LOG.warn("cannot sync the nodes, will retry: {}", e.getMessage());
+          LOG.atLevel(ApiException.levelOf(e))
+              .log("cannot sync the nodes, will retry: {}", e.getMessage());
           changes.release();
         }
       }
@@ -149,7 +153,7 @@ public final class Kubelet implements AutoCloseable {
       Thread.currentThread().interrupt();
     }
     services.close();
-    logs.close();
+    server.close();
     cluster.close();
   }
 }

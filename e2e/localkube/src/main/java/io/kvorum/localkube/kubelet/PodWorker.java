@@ -2,6 +2,7 @@ package io.kvorum.localkube.kubelet;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.localkube.api.ApiException;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.json.PodJson;
 import java.io.IOException;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,10 +41,11 @@ final class PodWorker {
       KubeletApi cluster,
       ImageCatalogue images,
       Addresses addresses,
-      HostsFile hosts,
+      HostsFiles hosts,
       Volumes volumes,
       Processes processes,
       Path stateDirectory,
+      String s3Url,
       boolean warmsUp) {}
 
   private final Site site;
@@ -100,6 +103,14 @@ final class PodWorker {
     wakeUps.release();
   }
 
+  /// The way into a container of the Pod, while that runs.
+  Optional<ContainerExec> exec(String container) {
+    return Stream.concat(init.stream(), main.stream())
+        .filter(run -> run.name().equals(container))
+        .findFirst()
+        .flatMap(ContainerRun::exec);
+  }
+
   /// Marks the node as lost or recovered. On a lost node, processes die and no status is written.
   void setLost(boolean nodeLost) {
     if (lost != nodeLost) {
@@ -137,7 +148,8 @@ final class PodWorker {
         more = syncPod();
       } catch (RuntimeException e) {
         // The failure may come from a change in progress, so retry.
-        LOG.warn("cannot sync Pod {}/{}, will retry", namespace, name, e);
+        LOG.atLevel(ApiException.levelOf(e))
+            .log("cannot sync Pod {}/{}, will retry", namespace, name, e);
         await(RETRY);
       }
     }
@@ -301,7 +313,7 @@ final class PodWorker {
       var place =
           new ContainerCommand.Place(
               pod, address, site.volumes().mounts(run.spec(), bare), site.cluster());
-      run.start(launch(run, found.get(), place), place);
+      run.start(launch(run, found.get(), place), found.get(), place);
       site.cluster().event(pod, "Normal", "Started", "Started container " + run.name());
       return IDLE_POLL;
     } catch (Volumes.Unmountable e) {
@@ -326,6 +338,10 @@ final class PodWorker {
       throws IOException {
     ContainerCommand line = ContainerCommand.of(run.spec(), image, place);
     line.environment().putIfAbsent("HOSTNAME", name);
+    // The variable for S3 would override the Pod's own for all services.
+    if (!line.environment().containsKey("AWS_ENDPOINT_URL")) {
+      line.environment().putIfAbsent("AWS_ENDPOINT_URL_S3", site.s3Url());
+    }
     Path directory = site.stateDirectory().resolve("pods").resolve(uid);
     if (place.mounts().containsKey(TOKEN_MOUNT)) {
       Path kubeconfig = directory.resolve("kubeconfig");
@@ -338,19 +354,19 @@ final class PodWorker {
     }
     boolean mounted = image.namedHosts() == ImageCatalogue.NamedHosts.MOUNT;
     if (!mounted) {
-      String hosts = "-Djdk.net.hosts.file=" + site.hosts().path();
+      String hosts = "-Djdk.net.hosts.file=" + site.hosts().path(namespace);
       line.environment().putAll(Processes.launcherEnvironment(hosts + memoryFlag(run)));
     }
     String cpus = Json.text(run.spec(), "resources", "limits", "cpu");
     return new Processes.Start(
         uid + "-" + run.name(),
         line,
-        mounted ? site.hosts().path() : null,
+        mounted ? site.hosts().path(namespace) : null,
         Volumes.readOnly(run.spec(), place),
         cpus.isEmpty() ? 0 : Quantity.thousandths(cpus),
         memoryBytes(run),
         directory,
-        LogServer.file(site.stateDirectory(), place.pod(), run.name(), run.nextRestartCount()));
+        ContainerLogs.file(site.stateDirectory(), place.pod(), run.name(), run.nextRestartCount()));
   }
 
   /// A JVM sizes its heap by its container's limit. Without root, no cgroup tells it that limit.

@@ -9,11 +9,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,6 +32,9 @@ public final class Processes implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Processes.class);
 
   private static final long KILL_TIMEOUT_SECONDS = 10;
+
+  private static final int LAST_WORDS_LINES = 3;
+  private static final int LAST_WORDS_BYTES = 4 << 10;
 
   private final Path pids;
 
@@ -84,24 +89,30 @@ public final class Processes implements AutoCloseable {
 
   /// Starts it; standard output and error are appended to the log.
   Process start(Start start) throws IOException {
+    return onStarter(start.line(), () -> startHere(start));
+  }
+
+  /// Starts another command in the directory and with the mounts of a container, but outside its
+  /// limits. Its input and output are pipes.
+  Process startBeside(Start container, ContainerCommand line) throws IOException {
+    return onStarter(line, () -> builder(List.of(), container, line).start());
+  }
+
+  private Process onStarter(ContainerCommand line, Callable<Process> start) throws IOException {
     try {
-      return starter.submit(() -> startHere(start)).get();
+      return starter.submit(start).get();
     } catch (ExecutionException e) {
-      throw new IOException(
-          "cannot start " + start.line().arguments() + ": " + e.getCause(), e.getCause());
+      throw new IOException("cannot start " + line.arguments() + ": " + e.getCause(), e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted while starting " + start.name(), e);
+      throw new IOException("interrupted while starting " + line.arguments(), e);
     }
   }
 
   private Process startHere(Start start) throws IOException {
     Files.createDirectories(start.log().getParent());
     Files.createDirectories(start.directory());
-    var builder = new ProcessBuilder(wrapped(start)).directory(start.directory().toFile());
-    Map<String, String> environment = builder.environment();
-    environment.keySet().retainAll(List.of("PATH", "LANG", "TZ", "JAVA_HOME", "HOME"));
-    environment.putAll(start.line().environment());
+    ProcessBuilder builder = builder(limits(start), start, start.line());
     builder.redirectErrorStream(true);
     builder.redirectOutput(ProcessBuilder.Redirect.appendTo(start.log().toFile()));
     builder.redirectInput(ProcessBuilder.Redirect.from(new File("/dev/null")));
@@ -110,7 +121,21 @@ public final class Processes implements AutoCloseable {
     return process;
   }
 
-  private List<String> wrapped(Start start) throws IOException {
+  private ProcessBuilder builder(List<String> limits, Start start, ContainerCommand line)
+      throws IOException {
+    var command = new ArrayList<>(limits);
+    command.addAll(mounts(start));
+    command.addAll(List.of("setpriv", "--pdeathsig", "KILL", "setsid"));
+    command.addAll(line.arguments());
+    var builder = new ProcessBuilder(command).directory(start.directory().toFile());
+    Map<String, String> environment = builder.environment();
+    environment.keySet().retainAll(List.of("PATH", "LANG", "TZ", "JAVA_HOME", "HOME"));
+    environment.putAll(line.environment());
+    return builder;
+  }
+
+  /// The words that run the command after them within the limits.
+  private static List<String> limits(Start start) {
     var command = new ArrayList<String>();
     if (start.cpuMillicores() > 0) {
       command.addAll(maybeLimit(start, group -> group.limitCpu(start.cpuMillicores())));
@@ -118,6 +143,12 @@ public final class Processes implements AutoCloseable {
     if (start.memoryBytes() > 0) {
       command.addAll(maybeLimit(start, group -> group.limitMemory(start.memoryBytes())));
     }
+    return command;
+  }
+
+  /// The words that run the command after them with the hosts file and the read-only directories.
+  private List<String> mounts(Start start) throws IOException {
+    var command = new ArrayList<String>();
     if ((start.hosts() != null || !start.readOnly().isEmpty()) && mayMount()) {
       command.addAll(List.of("unshare", unsharing));
       if (start.hosts() != null) {
@@ -128,8 +159,6 @@ public final class Processes implements AutoCloseable {
             shellStep("mount --bind \"$0\" \"$0\" && mount -o remount,bind,ro \"$0\"", directory));
       }
     }
-    command.addAll(List.of("setpriv", "--pdeathsig", "KILL", "setsid"));
-    command.addAll(start.line().arguments());
     return command;
   }
 
@@ -137,7 +166,8 @@ public final class Processes implements AutoCloseable {
     try {
       return limit.apply(new ControlGroup(start.name()));
     } catch (UncheckedIOException e) {
-      LOG.warn("a limit of {} is not enforced: {}", start.name(), e.getMessage());
+      // Without root this is normal, and the user has nothing to do about it.
+      LOG.debug("a limit of {} is not enforced", start.name(), e);
       return List.of();
     }
   }
@@ -162,18 +192,38 @@ public final class Processes implements AutoCloseable {
     return mayMount;
   }
 
+  /// Says how a process has ended, with the last lines of its log.
+  public static String describeExit(String name, Process process, Path log) {
+    List<String> lines = TerminationMessage.tail(log, LAST_WORDS_BYTES).lines().toList();
+    String exit = name + " exited with code " + process.exitValue() + ".";
+    return lines.isEmpty()
+        ? exit
+        : lines.stream()
+            .skip(Math.max(0, lines.size() - LAST_WORDS_LINES))
+            .collect(Collectors.joining("\n  ", exit + " Its log " + log + " ends with:\n  ", ""));
+  }
+
   /// Cleans up after a process that has exited. Its children die with it, as in a container.
   void ended(String name, Process process) {
+    killChildren(process);
+    try {
+      new ControlGroup(name).close();
+      Files.deleteIfExists(pids.resolve(name));
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot clean up after the process " + name, e);
+    }
+  }
+
+  /// Kills what is left of the process group that a process has led.
+  static void killChildren(Process process) {
     try {
       new ProcessBuilder("sh", "-c", "kill -KILL -" + process.pid())
           .redirectError(ProcessBuilder.Redirect.DISCARD)
           .start()
           .onExit()
           .join();
-      new ControlGroup(name).close();
-      Files.deleteIfExists(pids.resolve(name));
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot clean up after the process " + name, e);
+      throw new UncheckedIOException("cannot kill the children of process " + process.pid(), e);
     }
   }
 

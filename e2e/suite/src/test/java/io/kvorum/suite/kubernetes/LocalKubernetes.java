@@ -21,7 +21,7 @@ class LocalKubernetes extends Kubernetes {
 
   private static final Duration START_BOUND = Duration.ofMinutes(8);
   private static final String DEFAULT = "default";
-  private static final int NODES = 5;
+  private static final int NODES = 6;
 
   private final Path stateDirectory;
   private final String namespace;
@@ -87,6 +87,11 @@ class LocalKubernetes extends Kubernetes {
   /// The file that points a shell at it.
   Path environment() {
     return stateDirectory.resolve("env");
+  }
+
+  /// The directory of the bucket `backups`.
+  Path bucket() {
+    return stateDirectory.resolve("buckets/backups");
   }
 
   /// The API server's log of the requests of Pods.
