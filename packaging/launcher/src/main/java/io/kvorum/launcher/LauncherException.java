@@ -8,8 +8,4 @@ final class LauncherException extends IOException {
   LauncherException(String message) {
     super(message);
   }
-
-  LauncherException(String message, Throwable cause) {
-    super(message, cause);
-  }
 }

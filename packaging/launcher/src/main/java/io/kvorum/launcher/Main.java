@@ -16,8 +16,6 @@ public final class Main {
     try {
       switch (args[1]) {
         case "local" -> LocalCommand.run(root, rest);
-        case "maven" ->
-            System.out.println(MavenDownload.install(MavenDownload.CENTRAL, Path.of(args[2])));
         case "assemble" -> System.out.println(new Distribution(root).assemble());
         case "publish" -> new Distribution(root).publish(Path.of(args[2]));
         default -> throw new IllegalArgumentException("unknown task " + args[1]);

@@ -1,4 +1,4 @@
-/// The Java part of `./kvorum`: runs a Procfile cluster, downloads Maven, and assembles the build.
+/// The Java part of `./kvorum`: runs a Procfile cluster, and assembles the build.
 ///
 /// Without a current build, the script runs these sources with `java Main.java`. So they may use
 /// nothing but the JDK, not even `@Nullable`.
