@@ -47,7 +47,9 @@ plugins:
 markdown_extensions:
   - admonition
   - md_in_html
-  - pymdownx.highlight
+  - pymdownx.highlight:
+      # The hooks find console blocks by this class.
+      pygments_lang_class: true
   - pymdownx.superfences
   - sane_lists
   - toc:

@@ -1,5 +1,6 @@
 """Makes a site of pages that are written for GitHub. The settings are under `extra` in mkdocs.yml."""
 
+import html
 import logging
 import posixpath
 import re
@@ -19,6 +20,12 @@ LIST_ITEM = re.compile(
 )
 WARNING = re.compile(CODE_BLOCK + r"|^> \[!WARNING\]\n(?P<text>(?:>.*\n)+)", re.MULTILINE)
 
+CONSOLE_BLOCK = re.compile(r'<div class="language-console highlight"(?=>(?P<content>.*?)</div>)', re.DOTALL)
+HERE_DOCUMENT = re.compile(r"""(?<!<)<<-? *['"]?(\w+)""")
+QUOTED_OR_COMMENT = re.compile(r"""'[^']*'|"(?:[^"\\]|(?s:\\.))*"|\\.|(?<=\s)#.*""")
+TABLE = re.compile(r"<table>.*?</table>", re.DOTALL)
+LONG_CODE = re.compile(r"(?<=<code>)[^<]{25,}")
+
 
 def on_files(files, config):
     """Adds the pages that lie outside docs."""
@@ -32,6 +39,10 @@ def on_page_markdown(markdown, page, config, files):
     if page.file.src_uri.startswith(tuple(config.extra["ranked_lower"])):
         page.meta["search"] = {"boost": 0.2}
     return box_warnings(indent_lists(rewrite_links(markdown, page.file, files, config.extra["repository"])))
+
+
+def on_page_content(content, **_):
+    return break_long_names(copy_commands_only(content))
 
 
 def rewrite_links(markdown, source, files, repository):
@@ -75,3 +86,41 @@ def box_warnings(markdown):
         return "!!! warning\n\n" + re.sub(r"^> ?", "    ", warning["text"], flags=re.MULTILINE)
 
     return WARNING.sub(box, markdown)
+
+
+def copy_commands_only(content):
+    """Gives each console block the attribute data-copy, which the theme's copy button prefers to the block's text."""
+
+    def mark(block):
+        transcript = html.unescape(re.sub(r"<[^>]*>", "", block["content"]))
+        script = "\n".join(commands(transcript))
+        return f'{block[0]} data-copy="{html.escape(script)}"'
+
+    return CONSOLE_BLOCK.sub(mark, content)
+
+
+def commands(transcript):
+    """Returns the commands without their prompts and their output."""
+    found = []
+    for line in transcript.splitlines():
+        if found and not is_complete(found[-1]):
+            found[-1] += "\n" + line
+        elif line.startswith("$ "):
+            found.append(line.removeprefix("$ "))
+    return found
+
+
+def is_complete(command):
+    """A backslash, an open quote or a here-document continues a command on the next line."""
+    if document := HERE_DOCUMENT.search(command):
+        return command.endswith("\n" + document[1])
+    return not re.search(r"""['"]|\\\Z""", QUOTED_OR_COMMENT.sub("", command))
+
+
+def break_long_names(content):
+    """Lets a long name or value in a table wrap between its parts. Otherwise it pushes the last column out of view."""
+
+    def mark(code):
+        return re.sub(r"(?<=\w[._/=])(?=\w)|(?<=[,:])(?!/)", "<wbr>", code[0])
+
+    return TABLE.sub(lambda table: LONG_CODE.sub(mark, table[0]), content)
