@@ -78,6 +78,7 @@ nav:
   - Home:
       - README.md
       - use/tour.md
+      - On a Mac, or on kind: use/kind.md
       - concepts.md
       - run/support.md
       - changelog.md

@@ -28,8 +28,8 @@ final class LauncherIT {
             """
             (cd "$ROOT" && tar -c kvorum mvnw .mvn packaging/*.sh packaging/mvnw) | tar -x
             mkdir bin
-            ln -s $(type -P bash basename cat chmod dirname find flock mkdir mktemp mv) bin
-            ln -s $(type -P readlink rm sha256sum tar touch tr uname) bin
+            cp $(type -P bash basename cat chmod dirname env find flock mkdir mktemp mv) bin
+            cp $(type -P readlink rm sha256sum tar touch tr uname) bin
             zip=mirror/$(grep -o 'org/apache/maven/.*zip' .mvn/wrapper/maven-wrapper.properties)
             mkdir -p "${zip%/*}" maven/bin
             printf '%s\\n' '#!/bin/sh' 'echo "$@" >arguments' >maven/bin/mvn
@@ -57,8 +57,17 @@ final class LauncherIT {
     Program.Result result = shell(BUILD);
 
     assertThat(result.exitCode()).isOne();
-    assertThat(result.errors()).contains("Failed to validate Maven distribution SHA-256");
+    assertThat(result.errors())
+        .contains("Failed to validate Maven distribution SHA-256", "cannot download Maven");
     assertThat(directory.resolve("arguments")).doesNotExist();
+  }
+
+  @Test
+  void onAMac_thePageThatHelpsIsNamed() {
+    Program.Result result = shell("OSTYPE=darwin25 " + BUILD);
+
+    assertThat(result.exitCode()).isOne();
+    assertThat(result.errors()).contains("needs Linux", "docs/use/kind.md");
   }
 
   private Program.Result shell(String script) {
