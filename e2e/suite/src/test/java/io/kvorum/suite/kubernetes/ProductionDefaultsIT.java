@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The README's installation, with none of the savings of the other tests. Both charts have their
+/// An installation by Helm, with none of the savings of the other tests. Both charts have their
 /// default values, the JVMs have the shipped flags, and members warm up.
 @Tag("kubernetes")
 final class ProductionDefaultsIT {
