@@ -47,7 +47,9 @@ plugins:
 markdown_extensions:
   - admonition
   - md_in_html
-  - pymdownx.highlight
+  - pymdownx.highlight:
+      # The hooks find console blocks by this class.
+      pygments_lang_class: true
   - pymdownx.superfences
   - sane_lists
   - toc:
@@ -76,6 +78,7 @@ nav:
   - Home:
       - README.md
       - use/tour.md
+      - On a Mac, or on kind: use/kind.md
       - concepts.md
       - run/support.md
       - changelog.md
