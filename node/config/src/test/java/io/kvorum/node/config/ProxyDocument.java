@@ -9,11 +9,11 @@ final class ProxyDocument {
       """
       # gRPC proxy and gateway
 
-      Both sit between clients and members, keep no data, and take etcd's flags. [Compatibility](../use/compatibility.md#proxy-and-gateway) lists the differences.
+      The gRPC proxy and the TCP gateway both sit between clients and members. They keep no data, and take the flags of etcd's programs of the same names. [Compatibility](../use/compatibility.md#proxy-and-gateway) lists the differences.
 
       ## The gRPC proxy
 
-      Use it for many clients that watch the same keys: they share one watch on a member. It also coalesces the renewals of a lease, and caches serializable reads for five seconds.
+      Use it for many clients that watch the same keys: they share one watch on a member. It also combines renewals of the same lease that arrive close together, and caches serializable reads for five seconds.
 
       ```sh
       ./kvorum grpc-proxy start --endpoints=10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379 \\
@@ -23,8 +23,8 @@ final class ProxyDocument {
 
       - When a member is lost, watches resume on another one. Other calls in flight fail with `Unavailable`.
       - It stays with its cluster when another one answers at a member's old address, [with a few exceptions](limits.md#reused-addresses). After a restore or a cut-over it [follows the new cluster](../design/proxies-and-tools.md#reused-addresses-and-late-dns).
-      - Users log in with passwords. Members see only the proxy's certificate, which must have no common name.
-      - `--namespace` is a prefix for keys, locks and elections. It does not confine roles, compactions, leases or backups.
+      - Users must log in with passwords, because members see only the proxy's certificate and not the client's. That certificate must have no common name, or members would take it as the user of every client that does not log in.
+      - `--namespace` puts a prefix before all keys, locks and elections. It is no security boundary: calls about roles, compactions, leases and backups still act on the whole store.
       - With 1Gi of memory it holds 200,000 watches, and responses of about 100 MB.
       - Its own health and metrics are at `/proxy/health` and `/proxy/metrics`.
 
