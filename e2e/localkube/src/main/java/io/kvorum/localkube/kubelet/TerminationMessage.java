@@ -67,7 +67,7 @@ record TerminationMessage(Path file, Path log, boolean fallsBackToLog, Map<Strin
       in.readFully(bytes);
       return new String(bytes, StandardCharsets.UTF_8);
     } catch (IOException e) {
-      return "cannot read the file: " + e.getMessage();
+      return "Error on reading termination message: " + e.getMessage();
     }
   }
 }
