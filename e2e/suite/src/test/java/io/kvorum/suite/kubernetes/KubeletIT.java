@@ -130,10 +130,10 @@ final class KubeletIT {
       forward.awaitLine("Forwarding from 127.0.0.1:", BOUND);
       int port = Integer.parseInt(forward.output().split("[: ]", -1)[3]);
       try (ServerSocket server = listen(address, 8080)) {
-        assertConnects("127.0.0.1", port, server);
-        assertConnects("127.0.0.1", port, server);
+        assertConnects(port, server);
+        assertConnects(port, server);
       }
-      try (var _ = new Socket("127.0.0.1", port)) {
+      try (var _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
         assertThat(forward.awaitExit(BOUND)).isNotZero();
       }
       assertThat(forward.errors()).contains("cannot connect to port 8080 of the Pod");
@@ -341,10 +341,10 @@ final class KubeletIT {
     return server;
   }
 
-  /// A connection to the address reaches the server, and carries data and its end both ways.
-  private static void assertConnects(String address, int port, ServerSocket server)
+  /// A connection to the local port reaches the server, and carries data and its end both ways.
+  private static void assertConnects(int port, ServerSocket server)
       throws IOException {
-    try (var client = new Socket(address, port)) {
+    try (var client = new Socket(InetAddress.getLoopbackAddress(), port)) {
       client.setSoTimeout((int) BOUND.toMillis());
       client.getOutputStream().write(new byte[] {1, 2, 3});
       client.shutdownOutput();
