@@ -51,6 +51,11 @@ public final class LocalKube implements AutoCloseable {
     Credentials credentials = directory.credentials();
     credentials.issueIfAbsent(addresses.controlPlane());
     credentials.writeKubeconfig(directory.kubeconfig(), controlPlane.url());
+    // The user's default namespace outlasts a restart.
+    Path users = directory.userKubeconfig();
+    if (!Files.exists(users) || !Files.readString(users).contains(controlPlane.url())) {
+      credentials.writeKubeconfig(users, controlPlane.url());
+    }
     writeEnvironment();
     this.api = directory.connect();
     controlPlane.start(programs, launcher, api);
@@ -80,7 +85,7 @@ public final class LocalKube implements AutoCloseable {
         export PATH=%s:%s:"$PATH"
         """
             .formatted(
-                quoted(directory.kubeconfig()),
+                quoted(directory.userKubeconfig()),
                 quoted(directory.server("cache")),
                 quoted(directory.root()),
                 quoted(programs.directory()),

@@ -69,7 +69,13 @@ public record StateDir(Path root) {
     return !Files.exists(root.resolve(LOCAL)) && Files.deleteIfExists(root);
   }
 
+  /// What this program and the control plane use.
   Path kubeconfig() {
+    return server("kubeconfig");
+  }
+
+  /// The user's copy, which `kubectl config` may change.
+  Path userKubeconfig() {
     return root.resolve("kubeconfig");
   }
 

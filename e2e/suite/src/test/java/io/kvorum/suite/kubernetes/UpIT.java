@@ -35,6 +35,9 @@ final class UpIT {
     Path state = directory.resolve("state");
     try (var kubernetes = LocalKubernetes.start(state)) {
       put(kubernetes);
+      // The guides do this, which rewrites the kubeconfig as YAML.
+      kubernetes.kubectl("config", "set-context", "--current", "--namespace=default");
+      kubernetes.powerOn("node-1");
       Chart.OPERATOR.install(kubernetes.kubeconfig(), "clusterDomain: cluster.local", "--wait");
       Chart.CLUSTER.install(kubernetes.kubeconfig(), "{}", "--wait");
       Program.Result second = kubernetes.up().run(BOUND);
