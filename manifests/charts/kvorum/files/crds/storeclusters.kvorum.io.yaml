@@ -1849,6 +1849,12 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              nextMaintenanceTime:
+                description: Time at which the next maintenance window opens. It is
+                  set only while members wait for it. To restart them now, run kubectl
+                  kvorum rollout.
+                format: date-time
+                type: string
               observedGeneration:
                 description: Generation of the spec that this status describes. It
                   is -1 until the operator has seen the object.

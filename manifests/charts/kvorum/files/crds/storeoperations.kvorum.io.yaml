@@ -42,7 +42,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: A StoreOperation asks the operator to move the leader, replace
-          a member, recover, restore or cut over, once. Delete it to cancel it.
+          a member, roll out an edit, recover, restore or cut over, once. Delete it
+          to cancel it.
         properties:
           spec:
             description: The action to perform. It cannot be changed.
@@ -751,6 +752,19 @@ spec:
                     reimport
                   rule: '!(has(self.claimName) || self.reimport) || !(has(self.at)
                     || has(self.clusterID))'
+              rollout:
+                description: Parameters for type Rollout.
+                properties:
+                  clusterGeneration:
+                    description: The StoreCluster's metadata.generation. Only that
+                      spec is rolled out, so a later edit waits for a maintenance
+                      window again.
+                    format: int64
+                    minimum: 1.0
+                    type: integer
+                required:
+                - clusterGeneration
+                type: object
               ttlSecondsAfterFinished:
                 description: 'Seconds after which this object is deleted once it has
                   finished. Default: it is never deleted.'
@@ -763,13 +777,15 @@ spec:
                   ReplaceMember replaces a voting member with a new member on a new
                   volume. RecoverQuorum restarts a cluster that has lost its quorum,
                   from the data of one member. Restore replaces the data of a cluster
-                  in place. CutOver opens a standby for writes.
+                  in place. CutOver opens a standby for writes. Rollout restarts the
+                  members that wait for a maintenance window now.
                 enum:
                 - MoveLeader
                 - ReplaceMember
                 - RecoverQuorum
                 - Restore
                 - CutOver
+                - Rollout
                 type: string
             required:
             - clusterRef
@@ -790,6 +806,8 @@ spec:
                 allowed otherwise
               rule: (self.type == 'Restore') == has(self.restore) && (self.type ==
                 'CutOver') == has(self.cutOver)
+            - message: rollout is required when type is Rollout, and not allowed otherwise
+              rule: (self.type == 'Rollout') == has(self.rollout)
           status:
             default:
               observedGeneration: -1

@@ -224,6 +224,7 @@ StoreOperation.type:
     RecoverQuorum: &recover {type: RecoverQuorum, recoverQuorum: {survivor: demo-1, confirmClusterID: c1, saveTo: {s3: {bucket: safe}}}}
     ReplaceMember: &replace {type: ReplaceMember, replaceMember: {member: demo-1}}
     Restore: &restore {type: Restore, restore: {confirmClusterID: c1, destination: {s3: {bucket: safe}}}}
+    Rollout: &rollout {type: Rollout, rollout: {clusterGeneration: 1}}
 cutOver: {from: *cutOver}
 cutOver.accept: {valid: [[SplitBrain]], wrong: a person has accepted the risk}
 cutOver.fence: {wrong: [None]}
@@ -238,6 +239,8 @@ recoverQuorum.savePolicy: {when: {Never: {saveTo: null}}}
 recoverQuorum.survivor: *member
 replaceMember: {from: *replace}
 replaceMember.member: *member
+rollout: {from: *rollout}
+rollout.clusterGeneration: {valid: [1], wrong: [9999]}
 confirmClusterID: {valid: [c1], wrong: ['9999']}
 StoreOperation.restore: {from: *restore}
 restore.claimName: {with: {destination: null}, valid: [given], wrong: [missing]}

@@ -6,5 +6,6 @@ public enum OperationType implements ApiName {
   REPLACE_MEMBER,
   RECOVER_QUORUM,
   RESTORE,
-  CUT_OVER
+  CUT_OVER,
+  ROLLOUT
 }

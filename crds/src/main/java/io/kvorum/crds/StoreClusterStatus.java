@@ -51,6 +51,9 @@ public record StoreClusterStatus(
     @JsonPropertyDescription(
             "The membership change or restart in progress. Only one runs at a time.")
         @Nullable Change change,
+    @JsonPropertyDescription(
+            "Time at which the next maintenance window opens. It is set only while members wait for it. To restart them now, run kubectl kvorum rollout.")
+        @Nullable Instant nextMaintenanceTime,
     @JsonPropertyDescription("The latest replacement of a member.")
         @Nullable Replacement lastReplacement,
     @JsonPropertyDescription(
@@ -62,7 +65,7 @@ public record StoreClusterStatus(
   public static final StoreClusterStatus EMPTY =
       new StoreClusterStatus(
           null, null, null, null, null, null, null, null, null, null, null, null, null, null, null,
-          null, null, null, null);
+          null, null, null, null, null);
 
   /// Whether the operator saw a quorum.
   public boolean hasQuorum() {

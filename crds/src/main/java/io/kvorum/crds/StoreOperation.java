@@ -13,7 +13,7 @@ import io.fabric8.kubernetes.model.annotation.Version;
 /// A one-time action on a cluster. A cluster's operations run one at a time, oldest first. Deleting
 /// an unfinished operation cancels it.
 @JsonClassDescription(
-    "A StoreOperation asks the operator to move the leader, replace a member, recover, restore or cut over, once."
+    "A StoreOperation asks the operator to move the leader, replace a member, roll out an edit, recover, restore or cut over, once."
         + " Delete it to cancel it.")
 @Group(Api.GROUP)
 @Version(Api.VERSION)

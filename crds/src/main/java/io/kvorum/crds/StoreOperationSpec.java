@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
     value =
         "(self.type == 'Restore') == has(self.restore) && (self.type == 'CutOver') == has(self.cutOver)",
     message = "restore and cutOver are each required for their type, and not allowed otherwise")
+@ValidationRule(
+    value = "(self.type == 'Rollout') == has(self.rollout)",
+    message = "rollout is required when type is Rollout, and not allowed otherwise")
 public record StoreOperationSpec(
     @Required
         @JsonPropertyDescription(
@@ -38,7 +41,7 @@ public record StoreOperationSpec(
         ObjectRef clusterRef,
     @Required
         @JsonPropertyDescription(
-            "MoveLeader transfers leadership to another voting member. ReplaceMember replaces a voting member with a new member on a new volume. RecoverQuorum restarts a cluster that has lost its quorum, from the data of one member. Restore replaces the data of a cluster in place. CutOver opens a standby for writes.")
+            "MoveLeader transfers leadership to another voting member. ReplaceMember replaces a voting member with a new member on a new volume. RecoverQuorum restarts a cluster that has lost its quorum, from the data of one member. Restore replaces the data of a cluster in place. CutOver opens a standby for writes. Rollout restarts the members that wait for a maintenance window now.")
         OperationType type,
     @JsonPropertyDescription("Parameters for type MoveLeader.") @Nullable MoveLeader moveLeader,
     @JsonPropertyDescription("Parameters for type ReplaceMember.")
@@ -47,6 +50,7 @@ public record StoreOperationSpec(
         @Nullable RecoverQuorum recoverQuorum,
     @JsonPropertyDescription("Parameters for type Restore.") @Nullable Restore restore,
     @JsonPropertyDescription("Parameters for type CutOver.") @Nullable CutOver cutOver,
+    @JsonPropertyDescription("Parameters for type Rollout.") @Nullable Rollout rollout,
     @Min(0)
         @Max(Integer.MAX_VALUE)
         @JsonPropertyDescription(
@@ -64,12 +68,14 @@ public record StoreOperationSpec(
           case RecoverQuorum _ -> OperationType.RECOVER_QUORUM;
           case Restore _ -> OperationType.RESTORE;
           case CutOver _ -> OperationType.CUT_OVER;
+          case Rollout _ -> OperationType.ROLLOUT;
         },
         parameters instanceof MoveLeader own ? own : null,
         parameters instanceof ReplaceMember own ? own : null,
         parameters instanceof RecoverQuorum own ? own : null,
         parameters instanceof Restore own ? own : null,
         parameters instanceof CutOver own ? own : null,
+        parameters instanceof Rollout own ? own : null,
         ttlSecondsAfterFinished);
   }
 
@@ -92,6 +98,16 @@ public record StoreOperationSpec(
           @Size(min = 1, max = 63)
           @JsonPropertyDescription("Name of the voting member to replace.")
           String member)
+      implements Parameters {}
+
+  /// The parameters of a rollout outside the maintenance windows.
+  @ApiType
+  public record Rollout(
+      @Required
+          @Min(1)
+          @JsonPropertyDescription(
+              "The StoreCluster's metadata.generation. Only that spec is rolled out, so a later edit waits for a maintenance window again.")
+          Long clusterGeneration)
       implements Parameters {}
 
   /// Whether the survivor's data is saved before a recovery.

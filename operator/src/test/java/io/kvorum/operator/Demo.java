@@ -102,7 +102,8 @@ public final class Demo {
         RecoveryState.NONE,
         certificates,
         Map.of(),
-        ObservedStandby.NONE);
+        ObservedStandby.NONE,
+        1);
   }
 
   /// A new object with what a backup tool keeps of the old one: no UID and no status.

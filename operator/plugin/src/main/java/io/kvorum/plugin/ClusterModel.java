@@ -179,7 +179,8 @@ final class ClusterModel {
         start.recovery(),
         start.certificates(),
         start.nodes(),
-        start.standby().with(List.copyOf(agents)));
+        start.standby().with(List.copyOf(agents)),
+        start.generation());
   }
 
   Forecast.Entry entry(Step step) {

@@ -7,6 +7,7 @@ import io.kvorum.operator.cluster.status.Stall;
 import io.kvorum.operator.members.RolloutRules;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.MaintenanceWindow;
+import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.ObservedStandby;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.ReadResult;
@@ -14,12 +15,11 @@ import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
+import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.stream.Stream;
 
 /// The steps that the operator would take if every step succeeded and nothing else failed. The real
 /// planner chooses each step, against a [ClusterModel].
@@ -33,8 +33,6 @@ public record Forecast(List<Entry> entries, End end, String why) {
 
   /// A longer wait counts as endless.
   private static final Duration LONGEST_WAIT = Duration.ofHours(24);
-
-  private static final Duration WEEK = Duration.ofDays(7);
 
   /// Far more iterations than the longest change of nine members and the longest wait need.
   private static final int MOST_PASSES = 50_000;
@@ -80,7 +78,7 @@ public record Forecast(List<Entry> entries, End end, String why) {
           return done(entries, desired, cluster.observe(), step);
         }
         cluster.moveClockTo(opens.get());
-        entries.add(cluster.entry(new Step.Wait("a maintenance window opens at " + opens.get())));
+        entries.add(cluster.entry(awaitWindow(desired.naming(), opens.get())));
       } else if (!(step instanceof Step.Wait)) {
         cluster.perform(step);
         entries.add(cluster.entry(step));
@@ -125,17 +123,17 @@ public record Forecast(List<Entry> entries, End end, String why) {
   /// The start of the next maintenance window, if a rolling restart is waiting for one.
   private static Optional<Instant> nextWindow(DesiredState desired, ObservedState observed) {
     var s = new Situation(desired, observed);
-    if (desired.paused()
-        || s.hibernates()
-        || RolloutRules.behind(s).isEmpty()
-        || MaintenanceWindow.isOpen(desired.maintenanceWindows(), observed.now())) {
+    if (desired.paused() || s.hibernates() || RolloutRules.behind(s).isEmpty() || s.mayRollOut()) {
       return Optional.empty();
     }
-    Instant minute = observed.now().truncatedTo(ChronoUnit.MINUTES);
-    return Stream.iterate(minute.plusSeconds(60), time -> time.plusSeconds(60))
-        .limit(WEEK.toMinutes())
-        .filter(time -> MaintenanceWindow.isOpen(desired.maintenanceWindows(), time))
-        .findFirst();
+    return MaintenanceWindow.nextOpening(desired.maintenanceWindows(), observed.now())
+        .map(ZonedDateTime::toInstant);
+  }
+
+  private static Step awaitWindow(Naming naming, Instant opens) {
+    return new Step.Wait(
+        "the next maintenance window opens at %s; to go on without it, run %s after the edit"
+            .formatted(opens, naming.kubectl("kvorum rollout", naming.cluster())));
   }
 
   /// Advances the clock until the planner does more than record that members are still down.

@@ -80,6 +80,7 @@ public final class Main {
             .addSubcommand(new StatusCommand(api, out))
             .addSubcommand(new MembersCommand(api, out))
             .addSubcommand(new PlanCommand(api, out))
+            .addSubcommand(new OperationCommand.Rollout(api, out))
             .addSubcommand(new OperationCommand.MoveLeader(api, out))
             .addSubcommand(new OperationCommand.Replace(api, out))
             .addSubcommand(new RecoverCommand(api, out))

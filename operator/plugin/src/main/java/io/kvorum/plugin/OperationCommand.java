@@ -96,6 +96,38 @@ abstract class OperationCommand implements Callable<Integer> {
     }
   }
 
+  /// `kubectl kvorum rollout`.
+  @Command(
+      name = "rollout",
+      description = {
+        "Roll out the current spec now, without waiting for a maintenance window.",
+        "The command creates a StoreOperation. The members restart one at a time, and later"
+            + " edits wait for a window again."
+      })
+  static final class Rollout extends OperationCommand {
+
+    @Parameters(
+        arity = "0..1",
+        paramLabel = "CLUSTER",
+        description = "Name of the StoreCluster. Optional if the namespace has only one.")
+    @Nullable String cluster;
+
+    Rollout(PluginClient api, PrintWriter out) {
+      super(api, out);
+    }
+
+    @Override
+    public Integer call() throws InterruptedException {
+      StoreCluster live = api.cluster(cluster);
+      var parameters = new StoreOperationSpec.Rollout(live.getMetadata().getGeneration());
+      return ask(
+          operation(
+              live,
+              "rollout",
+              StoreOperationSpec.of(reference(live, null), parameters, TTL_SECONDS)));
+    }
+  }
+
   /// Parses a duration in kubectl's syntax.
   static final class Span implements ITypeConverter<Duration> {
     @Override

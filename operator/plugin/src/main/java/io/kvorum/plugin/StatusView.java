@@ -122,6 +122,13 @@ public record StatusView(
     if (Boolean.TRUE.equals(cluster.getSpec().paused())) {
       return "set spec.paused to false; the operator makes no repairs while it is true";
     }
+    if (ConditionList.hasReason(
+            status.conditions(), ConditionType.READY, Reason.AWAITING_MAINTENANCE_WINDOW)
+        && status.health() == Health.PROGRESSING) {
+      return "the members restart in the next maintenance window, at %s; to restart them now, run kubectl kvorum rollout %s%s"
+          .formatted(
+              status.nextMaintenanceTime(), PluginClient.name(cluster), inNamespace(cluster));
+    }
     Reason stall =
         ConditionList.ifTrue(status.conditions(), ConditionType.STALLED)
             .map(Finding::reason)

@@ -205,6 +205,21 @@ final class PluginMainTest {
   }
 
   @Test
+  void rollout_isForTheGenerationThatWasRead() throws InterruptedException {
+    answer(
+        OURS + "storeclusters/edited",
+        200,
+        """
+        {"apiVersion": "kvorum.io/v1beta1", "kind": "StoreCluster", "metadata": {"name": "edited", "namespace": "team", "generation": 7}, "spec": {}}
+        """);
+
+    run("rollout edited --wait=false");
+
+    assertThat(server.getLastRequest().getUtf8Body())
+        .contains("\"type\":\"Rollout\"", "\"clusterGeneration\":7");
+  }
+
+  @Test
   void operationThatFails_failsTheCommand() throws InterruptedException {
     String operation =
         """

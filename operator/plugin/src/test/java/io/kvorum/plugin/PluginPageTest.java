@@ -46,6 +46,9 @@ final class PluginPageTest {
   private static final String THREE = "replicas: 3, version: 0.1.0";
   private static final String MANUAL = THREE + ", failurePolicy: {mode: Manual}";
 
+  private static final String WINDOW =
+      ", maintenanceWindows: [{days: [Sat], start: '02:00', duration: 4h, timeZone: Europe/Berlin}]";
+
   private static final Map<String, Supplier<String>> EXAMPLES =
       Map.ofEntries(
           Map.entry("status healthy", () -> new Demo(THREE).status()),
@@ -57,6 +60,13 @@ final class PluginPageTest {
           Map.entry(
               "status down",
               () -> new Demo(THREE).loseNodeOf("demo-2").loseNodeOf("demo-3").after(90).status()),
+          Map.entry(
+              "status window", () -> new Demo(THREE + WINDOW).outdatePods().after(1).status()),
+          Map.entry(
+              "plan window",
+              () ->
+                  new Demo("replicas: 1, version: 0.1.0" + WINDOW)
+                      .plan("replicas: 1, version: 0.2.0" + WINDOW)),
           Map.entry("plan grow", () -> new Demo(THREE).plan("replicas: 5, version: 0.1.0")),
           Map.entry("plan upgrade", () -> new Demo(THREE).plan("replicas: 3, version: 0.2.0")),
           Map.entry("plan move", () -> new Demo(THREE).planNewPool()),
@@ -127,6 +137,11 @@ final class PluginPageTest {
 
     Demo replace(String member) {
       world.ask(OperationType.REPLACE_MEMBER, member);
+      return this;
+    }
+
+    Demo outdatePods() {
+      world.outdatePods();
       return this;
     }
 

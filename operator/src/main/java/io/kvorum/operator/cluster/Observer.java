@@ -212,7 +212,8 @@ public final class Observer {
                 pods),
             around.certificates(),
             nodes,
-            standby);
+            standby,
+            Objects.requireNonNullElse(cluster.getMetadata().getGeneration(), 0L));
     return new ClusterView(
         observed, details(pods, statuses, now), answers.endpoints(), storeMembers, state);
   }

@@ -66,7 +66,8 @@ public final class OperationMapper {
         SavedStatus.of(operation).startTime(),
         spec.restore() != null
             ? spec.restore().confirmClusterID()
-            : spec.recoverQuorum() == null ? "" : spec.recoverQuorum().confirmClusterID());
+            : spec.recoverQuorum() == null ? "" : spec.recoverQuorum().confirmClusterID(),
+        spec.rollout() == null ? 0 : spec.rollout().clusterGeneration());
   }
 
   private static @Nullable String member(StoreOperationSpec spec) {

@@ -1,7 +1,9 @@
 package io.kvorum.operator.cluster;
 
+import io.kvorum.crds.Finding;
 import io.kvorum.crds.OperationType;
 import io.kvorum.crds.Reason;
+import io.kvorum.operator.members.RolloutRules;
 import io.kvorum.operator.model.ListedMember;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.Obstacle;
@@ -24,10 +26,16 @@ import java.util.stream.Stream;
 /// removed. The planner works towards it with its usual rules, and the operation succeeds when the
 /// goal is observed. No list of steps is stored, so the operator may crash and the operation may be
 /// deleted at any point. Only a recovery has stages; see [RecoveryRequests].
+///
+/// A rollout adds no goal, and does not queue. It stands in for a maintenance window until the
+/// members have one generation of the spec; see [Situation#mayRollOut].
 final class OperationRules {
 
   /// The timeout of a leadership transfer.
   private static final Duration MOVE_LIMIT = Duration.ofMinutes(1);
+
+  /// A rollout that is stuck must not restart members days later, when nobody expects it.
+  private static final Duration ROLLOUT_LIMIT = Duration.ofHours(4);
 
   private OperationRules() {}
 
@@ -43,6 +51,17 @@ final class OperationRules {
   }
 
   private static Progress progress(Situation s, OperationRequest request) {
+    if (request.type() == OperationType.ROLLOUT
+        && request.clusterGeneration() != s.observed().generation()) {
+      return failed(
+          request,
+          Reason.SUPERSEDED,
+          "the remaining restarts wait for a maintenance window, because the StoreCluster was edited: it has generation %d, and this rollout is for %d; to roll out the current spec, run %s"
+              .formatted(
+                  s.observed().generation(),
+                  request.clusterGeneration(),
+                  s.naming().kubectl("kvorum rollout", s.naming().cluster())));
+    }
     if (s.desired().replicas() == 0) {
       return RecoveryRequests.completed(s, request)
           .orElseGet(() ->
@@ -63,6 +82,7 @@ final class OperationRules {
               case REPLACE_MEMBER ->
                   request.runs() ? followReplacement(s, request) : queue(s, request);
               case RECOVER_QUORUM, RESTORE -> RecoveryRequests.progress(s, request);
+              case ROLLOUT -> followRollout(s, request);
               case CUT_OVER -> throw new IllegalStateException("a cut-over is not in this queue");
             });
   }
@@ -181,7 +201,7 @@ final class OperationRules {
       return failed(request, Reason.MEMBER_UNHEALTHY, healthyAndNot(now.member(), down.get()));
     }
     // No successor can join while a voter is down, and the next operation may replace that one.
-    boolean givesWay = down.isPresent() && s.observed().requests().size() > 1;
+    boolean givesWay = down.isPresent() && s.queue().size() > 1;
     boolean done =
         s.listKnown()
             && s.listedMembers().stream()
@@ -222,6 +242,48 @@ final class OperationRules {
     return ("cannot replace the healthy member %s while %s is unhealthy; fix or replace"
             + " that member first")
         .formatted(healthy, other.name());
+  }
+
+  /// The progress of a rollout. It succeeds once all voters serve with the spec's settings.
+  private static Progress followRollout(Situation s, OperationRequest request) {
+    Progress now = request.progress();
+    List<String> outdated = RolloutRules.outdatedMembers(s);
+    if (outdated.isEmpty() && !request.runs()) {
+      return now.to(
+          Phase.SUCCEEDED,
+          Reason.SUCCEEDED,
+          "there is nothing to roll out, because no member waits for a restart");
+    }
+    if (outdated.isEmpty()
+        && s.change().isEmpty()
+        && s.hasQuorum()
+        && s.ownVoters().stream().allMatch(s::canServe)) {
+      return now.to(Phase.SUCCEEDED, Reason.SUCCEEDED, "all members run with the current spec");
+    }
+    Finding rejection = s.observed().rejected().pod();
+    if (rejection != null && Obstacle.isPermanent(rejection.reason())) {
+      return failed(
+          request,
+          rejection.reason(),
+          "the members keep their settings, because no Pod can be made from this spec: "
+              + rejection.message());
+    }
+    if (isOlderThan(s, request, ROLLOUT_LIMIT)) {
+      return failed(
+          request,
+          Reason.TIMED_OUT,
+          "the remaining restarts wait for a maintenance window, because the rollout did not finish within %d hours; %s says what held it up"
+              .formatted(
+                  ROLLOUT_LIMIT.toHours(),
+                  s.naming().kubectl("kvorum status", s.naming().cluster())));
+    }
+    return now.to(
+        Phase.RUNNING,
+        Reason.RUNNING,
+        outdated.isEmpty()
+            ? "waiting until all members are ready"
+            : "the members restart one at a time; still to restart: "
+                + String.join(", ", outdated));
   }
 
   /// The leadership transfer that the running request asks for.

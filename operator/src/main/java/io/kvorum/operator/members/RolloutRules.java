@@ -5,6 +5,7 @@ import io.kvorum.crds.RemovalCause;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.ListedMember;
 import io.kvorum.operator.model.MaintenanceWindow;
+import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Situation;
@@ -68,9 +69,7 @@ public final class RolloutRules {
       return restartsOne ? settled(s) : awaitMove(s);
     }
     ListedMember next = chosen(s, behind);
-    boolean mayBegin =
-        SpaceRules.awaitsRaisedQuota(s)
-            || MaintenanceWindow.isOpen(s.desired().maintenanceWindows(), s.observed().now());
+    boolean mayBegin = SpaceRules.awaitsRaisedQuota(s) || s.mayRollOut();
     // A repair begins at any time, but its member may have recovered since.
     boolean mayContinue =
         s.changeIs(ChangeType.UPDATE_MEMBER, next.name())
@@ -87,8 +86,7 @@ public final class RolloutRules {
 
   /// Waits while a voter must be moved, but no [Move] is due. A change that is over ends first.
   private static Optional<Step> awaitMove(Situation s) {
-    if (s.change().isPresent()
-        || !MaintenanceWindow.isOpen(s.desired().maintenanceWindows(), s.observed().now())) {
+    if (s.change().isPresent() || !s.mayRollOut()) {
       return Optional.empty();
     }
     return behind(s).stream()
@@ -119,6 +117,17 @@ public final class RolloutRules {
                     && s.isOutdated(listed.member(), pod));
     return s.ownVoters().stream()
         .filter(listed -> haveFiles ? otherScheme(s, listed) : outdated(s, listed))
+        .toList();
+  }
+
+  /// The members whose Pods have an outdated template or still accept plaintext from peers.
+  public static List<String> outdatedMembers(Situation s) {
+    String wanted = s.desired().templates().of(s.desired().peerScheme());
+    return s.observed().members().stream()
+        .filter(
+            member ->
+                member.pod() instanceof PodState.Present pod && !pod.template().equals(wanted))
+        .map(ObservedMember::name)
         .toList();
   }
 

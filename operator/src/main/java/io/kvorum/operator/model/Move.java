@@ -90,10 +90,10 @@ public record Move(ListedMember voter, String why, Spread.Avoided avoided, boole
             && isInWindow(s));
   }
 
-  /// Whether a maintenance window is open, or a move that began in one is still under way.
+  /// Whether members may be restarted now, or a move that began in a window is still under way.
   private static boolean isInWindow(Situation s) {
     List<MaintenanceWindow> windows = s.desired().maintenanceWindows();
-    return MaintenanceWindow.isOpen(windows, s.observed().now())
+    return s.mayRollOut()
         || s.change()
             .filter(o -> o.type() == ChangeType.REPLACE_MEMBER)
             .filter(o -> MaintenanceWindow.isOpen(windows, o.startedAt()))

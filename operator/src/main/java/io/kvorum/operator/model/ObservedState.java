@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// `members` have a StoreMember and are sorted by serial. `membership` is the store's member list,
 /// read linearizably. `requests` are the unfinished StoreOperations, oldest first. `nodes` is empty
-/// if the operator may not read them.
+/// if the operator may not read them. `generation` is that of the StoreCluster.
 public record ObservedState(
     Instant now,
     ClusterRecord clusterRecord,
@@ -28,7 +28,8 @@ public record ObservedState(
     RecoveryState recovery,
     CertificateState certificates,
     Map<String, NodeView> nodes,
-    ObservedStandby standby) {
+    ObservedStandby standby,
+    long generation) {
 
   /// The volumes that have no StoreMember, from this cluster and from previous ones.
   public List<String> existingVolumes() {

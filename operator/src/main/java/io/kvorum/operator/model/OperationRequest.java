@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// @param startedAt when it began to wait at the front of the queue, and then when it began to run;
 ///   null while it is queued
 /// @param confirmedClusterId the cluster ID that a recovery names; empty for the other types
+/// @param clusterGeneration the spec that a rollout is for; 0 for the other types
 public record OperationRequest(
     String name,
     String uid,
@@ -20,7 +21,8 @@ public record OperationRequest(
     String member,
     Progress progress,
     @Nullable Instant startedAt,
-    String confirmedClusterId) {
+    String confirmedClusterId,
+    long clusterGeneration) {
 
   /// Invariant: a request only moves down this list, and the last two are final.
   public enum Phase {
@@ -84,7 +86,8 @@ public record OperationRequest(
         member,
         next,
         progress.isStartedBy(next) ? now : startedAt,
-        confirmedClusterId);
+        confirmedClusterId,
+        clusterGeneration);
   }
 
   public boolean runs() {

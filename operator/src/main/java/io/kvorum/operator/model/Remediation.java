@@ -95,9 +95,7 @@ public record Remediation(Situation s, ObservedMember member, MemberDiagnosis di
 
   /// Whether a member is to be added, restarted or moved. All of that needs healthy voters.
   private boolean holdsUpEdit() {
-    boolean mayRestart =
-        MaintenanceWindow.isOpen(s.desired().maintenanceWindows(), now())
-            && s.observed().rejected().acceptsPod();
+    boolean mayRestart = s.mayRollOut() && s.observed().rejected().acceptsPod();
     return s.ownVoters().size() < s.wanted()
         || s.spread().voters().stream()
             .filter(ObservedMember::seesLeader)

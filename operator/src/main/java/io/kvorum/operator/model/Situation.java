@@ -536,9 +536,28 @@ public final class Situation {
     return moves.stream().findFirst();
   }
 
+  /// Whether an edit may restart or move healthy members now: a maintenance window is open, or a
+  /// StoreOperation rolls out this very spec.
+  public boolean mayRollOut() {
+    return MaintenanceWindow.isOpen(desired.maintenanceWindows(), observed.now())
+        || observed.requests().stream()
+            .anyMatch(request ->
+                request.type() == OperationType.ROLLOUT
+                    && request.runs()
+                    && request.clusterGeneration() == observed.generation());
+  }
+
+  /// The requests that run one at a time. A rollout runs beside them, because it may be waiting for
+  /// the replacement of a member.
+  public List<OperationRequest> queue() {
+    return observed.requests().stream()
+        .filter(request -> request.type() != OperationType.ROLLOUT)
+        .toList();
+  }
+
   /// The current request: the running one, or else the oldest.
   public Optional<OperationRequest> request() {
-    List<OperationRequest> all = observed.requests();
+    List<OperationRequest> all = queue();
     return all.stream()
         .filter(OperationRequest::runs)
         .findFirst()

@@ -15,7 +15,6 @@ import io.kvorum.node.standby.CoordinatorRules.Seen;
 import io.kvorum.node.standby.Phases;
 import io.kvorum.operator.certificates.TlsRotationRules;
 import io.kvorum.operator.model.DataOrigin.ImportStage;
-import io.kvorum.operator.model.MaintenanceWindow;
 import io.kvorum.operator.model.ObservedStandby.Agent;
 import io.kvorum.operator.model.ObservedStandby.CutOver;
 import io.kvorum.operator.model.ObservedStandby.Source;
@@ -260,11 +259,12 @@ final class CutOverRules {
   private Optional<Outcome> awaitMembers() {
     if (cutOver.fences() && hasOutdatedPod()) {
       return Optional.of(
-          MaintenanceWindow.isOpen(s.desired().maintenanceWindows(), s.observed().now())
+          s.mayRollOut()
               ? waitOrFail("all members run with the current spec")
               : failed(
                   Reason.REQUEST_REJECTED,
-                  "members run with an earlier spec; remove spec.maintenanceWindows until they are updated"));
+                  "the members wait for a maintenance window to get the current spec; first run "
+                      + s.naming().kubectl("kvorum rollout", s.naming().cluster())));
     }
     // The preflight check reads the bundle, which a kubelet may not have delivered yet.
     if (cutOver.fences() && TlsRotationRules.progress(s.observed().certificates()).isPresent()) {

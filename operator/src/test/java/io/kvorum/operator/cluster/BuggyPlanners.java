@@ -148,7 +148,8 @@ final class BuggyPlanners {
             o.recovery(),
             o.certificates(),
             o.nodes(),
-            o.standby()));
+            o.standby(),
+            o.generation()));
   }
 
   static Step ofPauses(DesiredState desired, ObservedState o) {
@@ -239,7 +240,8 @@ final class BuggyPlanners {
             o.recovery(),
             o.certificates(),
             o.nodes(),
-            o.standby()));
+            o.standby(),
+            o.generation()));
   }
 
   static Step ofExitCodes(DesiredState desired, ObservedState o) {
@@ -343,7 +345,8 @@ final class BuggyPlanners {
             o.recovery(),
             o.certificates(),
             o.nodes(),
-            o.standby()));
+            o.standby(),
+            o.generation()));
   }
 
   /// The budget of one or two members keeps them all.
@@ -470,7 +473,8 @@ final class BuggyPlanners {
             o.recovery(),
             new CertificateState(hasty, null, c.usable(), "", Map.of()),
             o.nodes(),
-            o.standby()));
+            o.standby(),
+            o.generation()));
   }
 
   /// The planner sees what `seen` makes of the observation.
@@ -494,7 +498,8 @@ final class BuggyPlanners {
         o.recovery(),
         o.certificates(),
         nodes,
-        ObservedStandby.NONE);
+        ObservedStandby.NONE,
+        1);
   }
 
   static ObservedState withoutCordons(ObservedState o) {

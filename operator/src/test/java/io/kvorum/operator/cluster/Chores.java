@@ -1,5 +1,7 @@
 package io.kvorum.operator.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.Defaults;
 import io.kvorum.crds.OperationType;
@@ -8,10 +10,12 @@ import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.crds.StoreUserSpec;
 import io.kvorum.operator.Demo;
+import io.kvorum.operator.members.RolloutRules;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.MaintenanceWindow;
 import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import java.time.DayOfWeek;
 import java.time.Duration;
@@ -77,6 +81,7 @@ final class Chores {
           new Chore("maintenance: a blue-green upgrade", () -> upgradeNodes(NodePool::blueGreen)),
           new Chore("maintenance: delete a Pod", this::deletePod),
           new Chore("maintenance: edit outside a window", this::editOutsideWindow),
+          new Chore("maintenance: roll out in spite of a window", this::rollOutNow),
           new Chore("maintenance: pause", this::pause),
           new Chore("maintenance: stop the cluster", this::hibernate),
           new Chore("upgrades: upgrade the operator", this::restartOperator),
@@ -299,6 +304,25 @@ final class Chores {
     maybeEdit();
     world.runUntil(() -> MaintenanceWindow.isOpen(List.of(window), sim().now));
     world.settle();
+    sim().follow(true, List.of());
+  }
+
+  /// The plugin waits for the operation's end. It stays, and the next edit must wait all the same.
+  private void rollOutNow() {
+    world.settle();
+    sim().follow(true, FaultScenario.NEVER);
+    upgrade();
+    maybeEdit();
+    world.runPasses(random.nextInt(5));
+    sim().ask(OperationType.ROLLOUT, "");
+    world.runPasses(random.nextInt(20));
+    pick(List.<Runnable>of(this::restartOperator, sim()::wipeStatuses, () -> {})).run();
+    world.runUntil(() -> sim().unfinishedRequests().isEmpty());
+    assertThat(RolloutRules.outdatedMembers(new Situation(sim().desired, sim().observe())))
+        .as("the members that a rollout has left out")
+        .isEmpty();
+    upgrade();
+    world.runFor(Duration.ofMinutes(2));
     sim().follow(true, List.of());
   }
 

@@ -93,6 +93,9 @@ public final class ClusterSimulation {
   private final Set<String> givenUp = new HashSet<>();
 
   private int requestsMade;
+  private long generation;
+  private long rolloutGeneration;
+  private @Nullable DesiredState specOfGeneration;
 
   private Instant lastPoll = Instant.EPOCH;
   public DesiredState desired;
@@ -367,7 +370,8 @@ public final class ClusterSimulation {
                     r.type() == OperationType.REPLACE_MEMBER ? r.progress().member() : "",
                     ""),
                 null,
-                r.confirmedClusterId())
+                r.confirmedClusterId(),
+                r.clusterGeneration())
             : r);
   }
 
@@ -410,12 +414,22 @@ public final class ClusterSimulation {
 
   private String ask(OperationType type, String member, String confirmedClusterId) {
     requestsMade++;
+    rolloutGeneration = type == OperationType.ROLLOUT ? generation() : rolloutGeneration;
     String name = "op" + requestsMade;
     kubernetes.requests.put(
         name,
         new OperationRequest(
-            name, name, type, member, OperationRequest.Progress.NONE, null, confirmedClusterId));
+            name, name, type, member, OperationRequest.Progress.NONE, null, confirmedClusterId, generation()));
     return name;
+  }
+
+  /// As the API server counts it: it grows when the spec has changed.
+  private long generation() {
+    if (!desired.equals(specOfGeneration)) {
+      specOfGeneration = desired;
+      generation++;
+    }
+    return generation;
   }
 
   // ---- what moves by itself
@@ -703,7 +717,8 @@ public final class ClusterSimulation {
             recoveries.observe(kubernetes.clusterRecord),
             certificates.observe(),
             kubernetes.views(now, desired.templates().http()),
-            standby);
+            standby,
+            generation());
     return lastObserved;
   }
 
@@ -1262,11 +1277,20 @@ public final class ClusterSimulation {
         && next.change().type() == ChangeType.UPDATE_MEMBER
         && runs(next.change().target())
         && !next.change().equals(kubernetes.clusterRecord.change())) {
-      assertThat(MaintenanceWindow.isOpen(desired.maintenanceWindows(), now) || space.isFull())
+      assertThat(
+              MaintenanceWindow.isOpen(desired.maintenanceWindows(), now)
+                  || space.isFull()
+                  || isAskedToRollOut())
           .as("a window is open for %s", step)
           .isTrue();
     }
     perform(step, stateVersion);
+  }
+
+  /// Whether somebody has asked for a rollout since the last edit. The operator's cache may still
+  /// show one that has ended.
+  private boolean isAskedToRollOut() {
+    return rolloutGeneration == generation();
   }
 
   private void check(Step step, boolean quorumBefore) {
@@ -1317,7 +1341,9 @@ public final class ClusterSimulation {
     }
     assertThat(next.phase()).as("%s", save).isGreaterThanOrEqualTo(there.progress().phase());
     kubernetes.requests.put(there.name(), there.at(next, now.plus(skew)));
-    assertThat(unfinishedRequests()).filteredOn(OperationRequest::runs).hasSizeLessThan(2);
+    assertThat(unfinishedRequests())
+        .filteredOn(each -> each.runs() && each.type() != OperationType.ROLLOUT)
+        .hasSizeLessThan(2);
     if (there.type() == OperationType.REPLACE_MEMBER) {
       givenUp.add(next.memberId());
       if (next.phase() == OperationRequest.Phase.SUCCEEDED) {
@@ -1537,6 +1563,11 @@ public final class ClusterSimulation {
 
   public void loseNodeOf(String member) {
     kubernetes.deadNodes.put(nodeOf(member), now);
+  }
+
+  /// The Pods are as if they had been made from an earlier spec.
+  public void outdatePods() {
+    kubernetes.pods.values().forEach(pod -> pod.template = "earlier");
   }
 
   public void losePodOf(String member) {

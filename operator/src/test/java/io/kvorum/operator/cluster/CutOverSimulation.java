@@ -92,7 +92,7 @@ final class CutOverSimulation {
 
   private static OperationRequest withoutStatus(String name) {
     return new OperationRequest(
-        name, name, OperationType.CUT_OVER, "", OperationRequest.Progress.NONE, null, "");
+        name, name, OperationType.CUT_OVER, "", OperationRequest.Progress.NONE, null, "", 0);
   }
 
   String awaitEnd(String name) {

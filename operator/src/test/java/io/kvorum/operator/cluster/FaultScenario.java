@@ -168,6 +168,7 @@ final class FaultScenario {
       case 3 -> world.ask(OperationType.MOVE_LEADER, anyMember(asking));
       case 4 -> world.ask(OperationType.MOVE_LEADER, "");
       case 5 -> world.kubernetes.requests.values().removeIf(_ -> asking.nextBoolean());
+      case 6 -> world.ask(OperationType.ROLLOUT, "");
       default -> {}
     }
   }
@@ -500,7 +501,8 @@ final class FaultScenario {
             o.recovery(),
             o.certificates(),
             o.nodes(),
-            o.standby());
+            o.standby(),
+            o.generation());
     Step step = planner.apply(world.desired, emptied);
     if (confirmsAbsences
         && AbsenceRules.mustConfirm(world.desired, emptied, step, status.saved())) {
@@ -549,7 +551,8 @@ final class FaultScenario {
             world.recoveries.observe(o.clusterRecord()),
             o.certificates(),
             o.nodes(),
-            o.standby()),
+            o.standby(),
+            fresh.generation()),
         old.version());
   }
 
@@ -573,7 +576,8 @@ final class FaultScenario {
         o.recovery(),
         o.certificates(),
         o.nodes(),
-        o.standby());
+        o.standby(),
+        o.generation());
   }
 
   /// False if the store rejected the step, which is tried again after a while. What Kubernetes

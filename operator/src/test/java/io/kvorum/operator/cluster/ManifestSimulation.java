@@ -338,7 +338,8 @@ final class ManifestSimulation {
         o.recovery(),
         certificates,
         o.nodes(),
-        o.standby());
+        o.standby(),
+        o.generation());
   }
 
   private static Finding invalid(String why) {

@@ -517,7 +517,7 @@ final class ObserverTest {
             StoreOperation.class);
     var request =
         new OperationRequest(
-            "move", "uid", OperationType.CUT_OVER, "", OperationRequest.Progress.NONE, null, "");
+            "move", "uid", OperationType.CUT_OVER, "", OperationRequest.Progress.NONE, null, "", 0);
     var cluster =
         new StandbyObserver.Cluster(
             ClusterRecord.NONE.formed("a1"),

@@ -153,8 +153,11 @@ final class PlanScript {
   }
 
   /// `replace=MEMBER` or `move=MEMBER`; `running` or `waiting`, with its age, or `wiped` while it
-  /// ran. Or `recover=MEMBER`.
+  /// ran. Or `recover=MEMBER`, or `rollout=GENERATION`. The cluster's generation is 1.
   private OperationRequest request(Map<String, String> line) {
+    if (line.containsKey("rollout")) {
+      return rollout(line);
+    }
     if (line.containsKey("recover")) {
       String name = "op" + (requests.size() + 1);
       return new OperationRequest(
@@ -164,7 +167,8 @@ final class PlanScript {
           line.getOrDefault("recover", ""),
           OperationRequest.Progress.NONE,
           null,
-          line.getOrDefault("confirm", "c1"));
+          line.getOrDefault("confirm", "c1"),
+          0);
     }
     boolean moves = line.containsKey("move");
     String member = line.getOrDefault(moves ? "move" : "replace", "");
@@ -189,7 +193,27 @@ final class PlanScript {
                 line.containsKey("wiped") ? member : "",
                 ""),
         age == null ? null : ago(age),
-        "");
+        "",
+        0);
+  }
+
+  /// `left` names the members that its status lists.
+  private OperationRequest rollout(Map<String, String> line) {
+    String age = line.get("running");
+    return new OperationRequest(
+        "op" + (requests.size() + 1),
+        "u",
+        OperationType.ROLLOUT,
+        "",
+        age == null
+            ? OperationRequest.Progress.NONE
+            : OperationRequest.Progress.NONE.to(
+                OperationRequest.Phase.RUNNING,
+                Reason.RUNNING,
+                "the members restart one at a time; still to restart: " + line.get("left")),
+        age == null ? null : ago(age),
+        "",
+        number(line, "rollout", 0));
   }
 
   private static String id(Map<String, String> line) {
@@ -269,7 +293,8 @@ final class PlanScript {
         RecoveryState.NONE,
         CertificateState.NONE,
         nodes,
-        ObservedStandby.NONE);
+        ObservedStandby.NONE,
+        1);
   }
 
   private ObservedState.Leftovers leftovers() {

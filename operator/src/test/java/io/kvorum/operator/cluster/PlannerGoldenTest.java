@@ -51,6 +51,8 @@ final class PlannerGoldenTest {
         case "scale" -> world.scale(number(command, 0));
         case "replace" -> world.ask(OperationType.REPLACE_MEMBER, command.args().getFirst());
         case "move-leader" -> world.ask(OperationType.MOVE_LEADER, String.join("", command.args()));
+        case "close-window" -> world.follow(true, FaultScenario.NEVER);
+        case "rollout" -> world.ask(OperationType.ROLLOUT, "");
         case "edit-restore" -> world.restoreFrom(command.args().getFirst());
         case "remove-restore" -> world.restoreFrom(null);
         case "recover" -> world.askForRecovery(command.args().getFirst(), world.clusterId());

@@ -465,7 +465,8 @@ final class PlannerSimulationTest {
             o.recovery(),
             o.certificates(),
             o.nodes(),
-            o.standby()));
+            o.standby(),
+            o.generation()));
   }
 
   private static Step noRecord(DesiredState desired, ObservedState o) {
@@ -544,6 +545,7 @@ final class PlannerSimulationTest {
         o.recovery(),
         o.certificates(),
         o.nodes(),
-        o.standby());
+        o.standby(),
+        o.generation());
   }
 }

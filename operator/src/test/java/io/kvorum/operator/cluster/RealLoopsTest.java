@@ -11,17 +11,22 @@ import io.kvorum.crds.Health;
 import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.crds.StoreUserSpec;
 import io.kvorum.operator.cluster.InMemoryApi.Answer;
 import io.kvorum.operator.members.PodMapper;
 import java.time.Duration;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -232,6 +237,52 @@ final class RealLoopsTest {
     operate(loops, type);
     loops.runFor(Duration.ofMinutes(5));
     requireProgressing("storeoperations/op", "not bootstrapped");
+  }
+
+  @Test
+  void editOutsideAWindow_saysWhen_andARolloutCoversOnlyThatEdit() {
+    form(3);
+    ZonedDateTime opens =
+        loops.now.atZone(ZoneId.of("Asia/Tokyo")).plusHours(12).truncatedTo(ChronoUnit.HOURS);
+    loops.edit(
+        "maintenanceWindows: [{start: '%s', duration: 1h, timeZone: Asia/Tokyo}], %s"
+            .formatted(opens.toLocalTime(), NEW_POD));
+    requireAwaitsWindow(opens);
+
+    operate(
+        loops,
+        "Rollout, rollout: {clusterGeneration: %d}".formatted(loops.api.generation(CLUSTER)));
+    runWithRestartsUntil(() -> loops.holds("storeoperations/op", "Ready"));
+    loops.awaitReady(CLUSTER);
+    assertThat(status().nextMaintenanceTime()).isNull();
+
+    loops.edit("podTemplate: {metadata: {labels: {team: b}}}");
+    requireAwaitsWindow(opens);
+  }
+
+  private void requireAwaitsWindow(ZonedDateTime opens) {
+    loops.runFor(Duration.ofMinutes(2));
+    assertThat(status().nextMaintenanceTime()).isEqualTo(opens.toInstant());
+    assertThat(loops.condition(CLUSTER, "Ready").toString())
+        .contains(
+            "AwaitingMaintenanceWindow",
+            "%s at %s Asia/Tokyo".formatted(opens.toLocalDate(), opens.toLocalTime()),
+            "Pods demo-1, demo-2, demo-3 are waiting",
+            "kubectl kvorum rollout demo -n default");
+  }
+
+  /// The operator crashes after every step. A new one first takes three passes to apply the Services
+  /// and the disruption budget again.
+  private void runWithRestartsUntil(BooleanSupplier done) {
+    for (int restarts = 0; !done.getAsBoolean(); restarts++) {
+      assertThat(restarts).as("the restarts until %s", loops.api.conditions()).isLessThan(100);
+      loops.restartOperator();
+      loops.runFor(Duration.ofSeconds(20));
+    }
+  }
+
+  private StoreClusterStatus status() {
+    return loops.api.list(StoreCluster.class).getFirst().getStatus();
   }
 
   private static void declareUser(RealLoops loops) {

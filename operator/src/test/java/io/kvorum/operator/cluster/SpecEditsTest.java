@@ -103,7 +103,8 @@ final class SpecEditsTest {
                     o.recovery(),
                     o.certificates(),
                     o.nodes(),
-                    o.standby()));
+                    o.standby(),
+                    o.generation()));
     assertFound("quotaBackendBytes: .1Ki", "clients cannot write");
 
     planner = BuggyPlanners.seeing(BuggyPlanners::withoutOutdatedVolumes);

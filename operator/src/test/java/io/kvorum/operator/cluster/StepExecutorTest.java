@@ -213,7 +213,8 @@ public final class StepExecutorTest {
                 List.of()),
             none.certificates(),
             Map.of(),
-            none.standby());
+            none.standby(),
+            none.generation());
     return new ClusterView(observed, Map.of(), Map.of(), Map.of(), null);
   }
 
@@ -242,7 +243,7 @@ public final class StepExecutorTest {
         .always();
     var seen =
         new OperationRequest(
-            "op", "u", OperationType.MOVE_LEADER, "", OperationRequest.Progress.NONE, null, "");
+            "op", "u", OperationType.MOVE_LEADER, "", OperationRequest.Progress.NONE, null, "", 0);
     assertThat(
             perform(
                 new Step.UpdateOperationStatus(

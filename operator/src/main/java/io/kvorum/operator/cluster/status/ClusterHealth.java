@@ -9,20 +9,20 @@ import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.members.RolloutRules;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.ListedMember;
+import io.kvorum.operator.model.MaintenanceWindow;
 import io.kvorum.operator.model.MemberDetails;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.MemberListEntry;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
-import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
-import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
 import io.kvorum.operator.model.StoreAlarm;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.standby.StandbyHealthRules;
+import java.time.ZonedDateTime;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -261,18 +261,15 @@ final class ClusterHealth {
     return details.values().stream();
   }
 
-  /// The members whose Pods have an outdated template or still accept plaintext from peers.
-  List<String> outdatedMembers() {
-    return observed.members().stream()
-        .filter(member -> member.pod() instanceof PodState.Present)
-        .filter(member -> !hasTemplate(member, settings.desired().peerScheme()))
-        .map(ObservedMember::name)
-        .toList();
-  }
-
-  private boolean hasTemplate(ObservedMember member, Scheme peerScheme) {
-    return member.pod() instanceof PodState.Present pod
-        && pod.template().equals(settings.desired().templates().of(peerScheme));
+  /// When the next maintenance window opens, if members are waiting for it.
+  Optional<ZonedDateTime> awaitedWindow() {
+    boolean waits =
+        settings.replicas() > 0
+            && !situation.mayRollOut()
+            && !RolloutRules.outdatedMembers(situation).isEmpty();
+    return waits
+        ? MaintenanceWindow.nextOpening(settings.desired().maintenanceWindows(), observed.now())
+        : Optional.empty();
   }
 
   MemberDetails details(ObservedMember member) {

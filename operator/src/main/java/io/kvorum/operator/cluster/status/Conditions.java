@@ -9,9 +9,9 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.certificates.TlsRotationRules;
 import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.members.RolloutRules;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataOrigin;
-import io.kvorum.operator.model.MaintenanceWindow;
 import io.kvorum.operator.model.MixedStores;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
@@ -20,8 +20,11 @@ import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.standby.StandbyHealthRules;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -30,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 /// The conditions of a StoreCluster, and the word that sums them up. `docs/run/conditions.md`
 /// explains them to users.
 final class Conditions {
+  private static final DateTimeFormatter WINDOW_TIME =
+      DateTimeFormatter.ofPattern("EEEE, uuuu-MM-dd 'at' HH:mm VV", Locale.ENGLISH);
+
   private final ClusterHealth cluster;
   private final ClusterSettings settings;
   private final ObservedState observed;
@@ -187,18 +193,28 @@ final class Conditions {
   }
 
   private Optional<Finding> pendingRollout() {
-    List<String> behind = cluster.outdatedMembers();
+    List<String> behind = RolloutRules.outdatedMembers(cluster.situation());
     if (behind.isEmpty()) {
       return Optional.empty();
     }
     String pods = "Pods " + String.join(", ", behind);
     return Optional.of(
-        MaintenanceWindow.isOpen(settings.desired().maintenanceWindows(), observed.now())
-            ? new Finding(
-                Reason.PROGRESSING, pods + " do not match the spec: " + cluster.activity())
-            : new Finding(
-                Reason.AWAITING_MAINTENANCE_WINDOW,
-                pods + " are waiting for a maintenance window (spec.maintenanceWindows)"));
+        cluster
+            .awaitedWindow()
+            .map(opens -> awaitingWindow(pods, opens))
+            .orElseGet(() ->
+                new Finding(
+                    Reason.PROGRESSING, pods + " do not match the spec: " + cluster.activity())));
+  }
+
+  private Finding awaitingWindow(String pods, ZonedDateTime opens) {
+    return new Finding(
+        Reason.AWAITING_MAINTENANCE_WINDOW,
+        "the new settings take effect on %s, because %s are waiting for a maintenance window; to restart them now, run %s"
+            .formatted(
+                WINDOW_TIME.format(opens),
+                pods,
+                settings.naming().kubectl("kvorum rollout", settings.naming().cluster())));
   }
 
   /// The members that reject clients until their users are compared. The pass that opens them has

@@ -10,7 +10,6 @@ import io.kvorum.operator.members.RolloutRules;
 import io.kvorum.operator.model.CertificateState;
 import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.ListedMember;
-import io.kvorum.operator.model.MaintenanceWindow;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Obstacle;
@@ -290,7 +289,7 @@ final class StallDetector {
     List<ListedMember> behind = RolloutRules.behind(s);
     boolean waits =
         !settings.spec().paused()
-            && MaintenanceWindow.isOpen(s.desired().maintenanceWindows(), observed.now())
+            && s.mayRollOut()
             && s.ownVoters().size() == s.size()
             && s.healthyVoters() == s.voters().size()
             && !s.hasLearnerUnderWay()

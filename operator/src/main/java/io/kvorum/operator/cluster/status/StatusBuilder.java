@@ -24,6 +24,7 @@ import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.standby.StandbyHealthRules;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -157,6 +158,7 @@ public final class StatusBuilder {
         featureLevel(),
         observed.members().stream().map(this::member).toList(),
         change(),
+        cluster.awaitedWindow().map(ZonedDateTime::toInstant).orElse(null),
         replaced == null
             ? null
             : new StoreClusterStatus.Replacement(
