@@ -589,7 +589,8 @@ spec:
                 type: string
               unarchivedRevisions:
                 description: Number of revisions that are in no backup yet. It is
-                  updated twice a minute.
+                  updated twice a minute. While the cluster is hibernated, it counts
+                  up to the last revision that the operator saw.
                 format: int64
                 type: integer
               verified:

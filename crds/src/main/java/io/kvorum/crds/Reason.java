@@ -67,6 +67,7 @@ public enum Reason implements ApiName {
 
   RESTORED_WITH_WARNING,
   UNDECLARED_USERS,
+  UNARCHIVED_REVISIONS,
   THROTTLED,
 
   // A standby.

@@ -103,7 +103,8 @@ public final class Demo {
         certificates,
         Map.of(),
         ObservedStandby.NONE,
-        1);
+        1,
+        new ReadResult.Known<>(List.of()));
   }
 
   /// A new object with what a backup tool keeps of the old one: no UID and no status.

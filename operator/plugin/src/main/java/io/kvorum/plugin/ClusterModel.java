@@ -180,7 +180,8 @@ final class ClusterModel {
         start.certificates(),
         start.nodes(),
         start.standby().with(List.copyOf(agents)),
-        start.generation());
+        start.generation(),
+        start.schedules());
   }
 
   Forecast.Entry entry(Step step) {

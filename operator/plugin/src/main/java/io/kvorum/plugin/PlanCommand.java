@@ -5,6 +5,7 @@ import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.members.LastBackupRules;
 import io.kvorum.operator.members.RolloutRules;
 import io.kvorum.operator.model.NodeView;
 import io.kvorum.operator.model.ObservedState;
@@ -97,7 +98,17 @@ final class PlanCommand implements Callable<Integer> {
     }
     Forecast forecast = Forecast.of(settings.desired(), observed);
     notes.addAll(notesOnMoves(new Situation(settings.desired(), observed), forecast));
+    noteOnHibernation(new Situation(settings.desired(), observed)).ifPresent(notes::add);
     return PlanView.of(live, edited, observed, forecast, notes);
+  }
+
+  /// The plugin does not know the store's revision, and so not whether a backup is needed.
+  static Optional<String> noteOnHibernation(Situation s) {
+    return s.hibernates() && LastBackupRules.mayBegin(s)
+        ? Optional.of(
+            "Before the members stop, they wait up to %d minutes for a last backup. Stop your applications first, or their last writes are only on the volumes."
+                .formatted(LastBackupRules.LIMIT.toMinutes()))
+        : Optional.empty();
   }
 
   /// Notes on the members that are moved in place of a restart.

@@ -3,7 +3,10 @@ package io.kvorum.operator.backup;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.crds.MetadataSpec;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreState;
 import io.kvorum.operator.jobs.CtlJob;
+import io.kvorum.operator.kubernetes.StoreStates;
+import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.PodPolicy;
@@ -48,13 +51,23 @@ public final class BackupClusters {
     var naming = new Naming(name, namespace);
     ClusterSettings settings =
         ClusterSettings.of(cluster == null ? standIn(naming) : cluster, policy);
-    BackupSource source = BackupSource.of(settings, cluster);
+    BackupSource source =
+        BackupSource.of(
+            settings,
+            cluster,
+            settings.replicas() == 0 ? clusterRecord(settings) : ClusterRecord.NONE);
     return new Found(
         source,
         cluster != null && !cluster.isMarkedForDeletion(),
         revisions.highest(source.clusterId(), source.members().stream().map(naming::host).toList()),
         new BackupJobs(settings, source),
         settings.inheritedMetadata());
+  }
+
+  private ClusterRecord clusterRecord(ClusterSettings settings) {
+    Naming naming = settings.naming();
+    StoreState state = StoreStates.get(client, naming.namespace(), naming.cluster());
+    return StoreStates.read(state, settings.uid(), ClusterRecord.class).orElse(ClusterRecord.NONE);
   }
 
   /// Adds the site, which tells a cluster from its drills.

@@ -8,9 +8,12 @@ import io.kvorum.crds.RestoredData;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.objects.ClusterSettings;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /// A cluster as a source of backups.
@@ -19,21 +22,24 @@ import org.jspecify.annotations.Nullable;
 /// @param members the healthy voters
 /// @param hasDeltas false for upstream etcd
 /// @param obstacle why no backup can start; null if one can
+/// @param clusterRecord the cluster's while `spec.replicas` is 0, and otherwise none
 public record BackupSource(
     String clusterId,
     List<String> members,
     boolean hasDeltas,
     @Nullable Finding obstacle,
-    @Nullable RestoredData restoredFrom) {
+    @Nullable RestoredData restoredFrom,
+    ClusterRecord clusterRecord) {
 
   /// Reads a cluster's status. A cluster that rejects writes can still be saved.
-  public static BackupSource of(ClusterSettings settings, @Nullable StoreCluster cluster) {
+  public static BackupSource of(
+      ClusterSettings settings, @Nullable StoreCluster cluster, ClusterRecord clusterRecord) {
     if (cluster == null || cluster.isMarkedForDeletion()) {
       String message =
           "StoreCluster %s does not exist; create it, or correct spec.clusterRef"
               .formatted(settings.naming().cluster());
       return new BackupSource(
-          "", List.of(), true, new Finding(Reason.CLUSTER_NOT_FOUND, message), null);
+          "", List.of(), true, new Finding(Reason.CLUSTER_NOT_FOUND, message), null, clusterRecord);
     }
     StoreClusterStatus status =
         Objects.requireNonNullElse(cluster.getStatus(), StoreClusterStatus.EMPTY);
@@ -49,14 +55,34 @@ public record BackupSource(
         Objects.requireNonNullElse(status.clusterID(), ""),
         members,
         !settings.runsEtcd(),
-        obstacle(settings, status, members),
-        status.restoredFrom());
+        obstacle(settings, status, members, clusterRecord),
+        status.restoredFrom(),
+        clusterRecord);
+  }
+
+  /// The hibernation whose members wait for a last backup.
+  Optional<ClusterRecord.Hibernation> awaitingBackup() {
+    return awaitingBackup(clusterRecord);
+  }
+
+  private static Optional<ClusterRecord.Hibernation> awaitingBackup(ClusterRecord clusterRecord) {
+    return Optional.ofNullable(clusterRecord.hibernation())
+        .filter(each -> each.revision() != null && !each.stopsMembers());
+  }
+
+  /// The last revision that was seen of a hibernated cluster.
+  OptionalLong lastRevision() {
+    long revision = clusterRecord.lastSeen().highestRevision();
+    return revision == 0 ? OptionalLong.empty() : OptionalLong.of(revision);
   }
 
   private static @Nullable Finding obstacle(
-      ClusterSettings settings, StoreClusterStatus status, List<String> members) {
+      ClusterSettings settings,
+      StoreClusterStatus status,
+      List<String> members,
+      ClusterRecord clusterRecord) {
     String cluster = "StoreCluster " + settings.naming().cluster();
-    if (settings.replicas() == 0) {
+    if (settings.replicas() == 0 && awaitingBackup(clusterRecord).isEmpty()) {
       return new Finding(Reason.HIBERNATED, cluster + " has no members; scale it up");
     }
     boolean forming =

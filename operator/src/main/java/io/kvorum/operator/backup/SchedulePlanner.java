@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Each type of run is due at a time that follows from its last success, however many times were
 /// missed since. So downtime ends in one catch-up, and a failed run stays due. The type that has
-/// waited longest goes first, so none starves another.
+/// waited longest goes first, so none starves another. A cluster that is about to hibernate gets one
+/// last backup at once, and no other run.
 public final class SchedulePlanner {
 
   /// Users, roles and leases change without a new revision, and the bucket may have been emptied.
@@ -278,6 +279,28 @@ public final class SchedulePlanner {
   }
 
   private Optional<Instant> due(BackupType type) {
+    return Stream.concat(scheduled(type).stream(), lastBackupDueSince(type).stream())
+        .min(Comparator.naturalOrder());
+  }
+
+  /// Since when a cluster that hibernates has been waiting for a run of this type. One run that
+  /// began after that is enough, whatever revision it has found.
+  private Optional<Instant> lastBackupDueSince(BackupType type) {
+    StoreBackupStatus newest = coverage.newest();
+    BackupType quickest = newest != null && hasDeltas() ? BackupType.DELTA : BackupType.FULL;
+    return observed
+        .source()
+        .awaitingBackup()
+        .filter(awaited ->
+            type == quickest
+                && (newest == null
+                    || (Objects.requireNonNullElse(newest.revision(), 0L)
+                            < Objects.requireNonNullElse(awaited.revision(), 0L)
+                        && lastRun(BackupType.DELTA).servedAt().isBefore(awaited.since()))))
+        .map(awaited -> past(awaited.since()));
+  }
+
+  private Optional<Instant> scheduled(BackupType type) {
     Instant served = lastRun(type).servedAt();
     StoreBackupStatus newest = coverage.newest();
     if (type == BackupType.FULL) {
@@ -302,6 +325,9 @@ public final class SchedulePlanner {
   }
 
   private Optional<BackupType> first(Map<BackupType, Instant> due) {
+    if (observed.source().awaitingBackup().isPresent()) {
+      return due.keySet().stream().filter(type -> lastBackupDueSince(type).isPresent()).findFirst();
+    }
     boolean fullServesDelta =
         due.containsKey(BackupType.FULL)
             && lastRun(BackupType.FULL).failure() == null
@@ -312,11 +338,11 @@ public final class SchedulePlanner {
   }
 
   /// When a run may start: when it is due, and its back-off has passed. The back-off never skips a
-  /// time of the schedule.
+  /// time of the schedule, or the first attempt at a last backup.
   private Instant readyAt(BackupType type, Map<BackupType, Instant> due) {
     Instant dueAt = Objects.requireNonNull(due.get(type));
     Failure failure = lastRun(type).failure();
-    if (failure == null) {
+    if (failure == null || lastBackupDueSince(type).filter(failure.at()::isBefore).isPresent()) {
       return dueAt;
     }
     Duration doubled = FIRST_RETRY.multipliedBy((1L << failure.count()) / 2);

@@ -17,6 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -59,6 +60,8 @@ public final class ScheduleStatusBuilder {
     StoreBackupStatus newest =
         Objects.requireNonNullElse(coverage.newest(), StoreBackupStatus.EMPTY);
     long saved = Objects.requireNonNullElse(newest.revision(), 0L);
+    OptionalLong revision =
+        observed.revision().isPresent() ? observed.revision() : observed.source().lastRevision();
     return new StoreBackupScheduleStatus(
         settings.generation(),
         conditions.list(),
@@ -70,9 +73,7 @@ public final class ScheduleStatusBuilder {
         newest.verified(),
         newest.oldestRevision(),
         newest.oldestTime(),
-        observed.revision().isPresent()
-            ? Math.max(0, observed.revision().getAsLong() - saved)
-            : null,
+        revision.isPresent() ? Math.max(0, revision.getAsLong() - saved) : null,
         due(BackupType.FULL),
         due(BackupType.VERIFIED));
   }

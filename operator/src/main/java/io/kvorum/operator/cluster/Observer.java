@@ -13,13 +13,17 @@ import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.crds.Finding;
+import io.kvorum.crds.ObjectRef;
 import io.kvorum.crds.OperationType;
 import io.kvorum.crds.Reason;
+import io.kvorum.crds.StoreBackupSchedule;
+import io.kvorum.crds.StoreBackupScheduleStatus;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreState;
 import io.kvorum.operator.certificates.TlsRotationRules;
+import io.kvorum.operator.kubernetes.ApiRejection;
 import io.kvorum.operator.kubernetes.Pages;
 import io.kvorum.operator.kubernetes.PodEvents;
 import io.kvorum.operator.kubernetes.StoreStates;
@@ -213,9 +217,41 @@ public final class Observer {
             around.certificates(),
             nodes,
             standby,
-            Objects.requireNonNullElse(cluster.getMetadata().getGeneration(), 0L));
+            Objects.requireNonNullElse(cluster.getMetadata().getGeneration(), 0L),
+            schedules(settings, clusterRecord));
     return new ClusterView(
         observed, details(pods, statuses, now), answers.endpoints(), storeMembers, state);
+  }
+
+  /// Only a hibernation looks at the schedules, so they are in no cache.
+  private ReadResult<List<ObservedState.Schedule>> schedules(
+      ClusterSettings settings, ClusterRecord clusterRecord) {
+    if (settings.replicas() > 0) {
+      return new ReadResult.Known<>(List.of());
+    }
+    Naming naming = settings.naming();
+    try {
+      return new ReadResult.Known<>(
+          Pages.list(client.resources(StoreBackupSchedule.class).inNamespace(naming.namespace()))
+              .filter(each -> new ObjectRef(naming.cluster()).equals(each.getSpec().clusterRef()))
+              .filter(each -> !each.isMarkedForDeletion())
+              .map(each -> schedule(each, clusterRecord))
+              .toList());
+    } catch (KubernetesClientException e) {
+      return new ReadResult.Unknown<>(ApiRejection.message(e));
+    }
+  }
+
+  private static ObservedState.Schedule schedule(
+      StoreBackupSchedule schedule, ClusterRecord clusterRecord) {
+    return new ObservedState.Schedule(
+        schedule.getMetadata().getName(),
+        Boolean.TRUE.equals(schedule.getSpec().paused()),
+        Optional.ofNullable(schedule.getStatus())
+            .filter(status -> Objects.equals(status.clusterID(), clusterRecord.clusterId()))
+            .map(StoreBackupScheduleStatus::lastBackup)
+            .map(StoreBackupScheduleStatus.Point::revision)
+            .orElse(0L));
   }
 
   /// The size of the smallest volume that a member has. A claim that is not bound counts with the

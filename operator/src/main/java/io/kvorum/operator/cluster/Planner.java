@@ -2,6 +2,7 @@ package io.kvorum.operator.cluster;
 
 import io.kvorum.operator.certificates.TlsRotationRules;
 import io.kvorum.operator.members.CorruptionRules;
+import io.kvorum.operator.members.LastBackupRules;
 import io.kvorum.operator.members.MembershipRules;
 import io.kvorum.operator.members.RecordRules;
 import io.kvorum.operator.members.RepairRules;
@@ -42,6 +43,7 @@ import java.util.stream.Stream;
 ///   cluster exists and cannot form a second one.
 /// - `remember` comes before the rules that act on members, because they trust the records for a
 ///   member's ID, its volume and the length of its outage.
+/// - `LastBackupRules` comes before `hibernate`, because a backup needs the members.
 /// - `hibernate` comes before `inPlace`, which would bring the stopped Pods back.
 /// - The repairs come before `listAndQuorum`, because they may be what restores the quorum. No rule
 ///   after it runs without a member list and a quorum.
@@ -108,6 +110,7 @@ public final class Planner {
           repair(OperationRules::answer),
           repair(StandbyRules::next),
           repair(RecoveryRules::acknowledge),
+          repair(LastBackupRules::next),
           repair(RepairRules::hibernate),
           repair(SuspensionRules::restart),
           repair(RepairRules::inPlace),

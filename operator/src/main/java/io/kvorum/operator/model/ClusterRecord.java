@@ -25,9 +25,10 @@ public record ClusterRecord(
     @Nullable Instant lastFailedMove,
     long lastChangeId,
     DataOrigin origin,
-    LastSeen lastSeen) {
+    LastSeen lastSeen,
+    @Nullable Hibernation hibernation) {
   public static final ClusterRecord NONE =
-      new ClusterRecord(false, null, 0, null, null, null, 0, DataOrigin.NONE, LastSeen.NOTHING);
+      new ClusterRecord(false, null, 0, null, null, null, 0, DataOrigin.NONE, LastSeen.NOTHING, null);
 
   public ClusterRecord {
     Objects.requireNonNull(origin, "origin");
@@ -74,6 +75,13 @@ public record ClusterRecord(
     }
   }
 
+  /// The hibernation of a cluster that has a backup schedule. It is forgotten when the cluster
+  /// wakes.
+  ///
+  /// @param revision what the last backup must hold; null until a quorum has reported it
+  /// @param stopsMembers whether the wait for that backup is over
+  public record Hibernation(Instant since, @Nullable Long revision, boolean stopsMembers) {}
+
   /// What is needed when the members no longer respond.
   ///
   /// @param voters the number of voters in the last member list
@@ -82,7 +90,8 @@ public record ClusterRecord(
   /// @param canaries the members that may get unproven settings; see [Canary]
   /// @param clientTls the least that each member's next Pod asks of clients, as far as the spec
   ///   still does; no entry for plaintext
-  /// @param highestRevision it is saved only without a quorum, so that a busy store costs no writes
+  /// @param highestRevision it is saved only without a quorum or before a hibernation, so that a
+  ///   busy store costs no writes
   public record LastSeen(
       int voters,
       boolean complete,
@@ -103,6 +112,10 @@ public record ClusterRecord(
       return new LastSeen(voters, complete, podSettings, all, clientTls, highestRevision);
     }
 
+    public LastSeen withHighestRevision(long revision) {
+      return new LastSeen(voters, complete, podSettings, canaries, clientTls, revision);
+    }
+
     public LastSeen withClientTls(String member, TlsSpec.ClientAuth auth) {
       var all = new TreeMap<>(clientTls);
       all.put(member, auth);
@@ -112,18 +125,9 @@ public record ClusterRecord(
 
   /// The record once the cluster is bootstrapped. With another ID it forgets the highest revision.
   public ClusterRecord formed(@Nullable String id) {
-    LastSeen seen =
-        Objects.equals(id, clusterId)
-            ? lastSeen
-            : new LastSeen(
-                lastSeen.voters,
-                lastSeen.complete,
-                lastSeen.podSettings,
-                lastSeen.canaries,
-                lastSeen.clientTls,
-                0);
+    LastSeen seen = Objects.equals(id, clusterId) ? lastSeen : lastSeen.withHighestRevision(0);
     return new ClusterRecord(
-        true, id, lastSerial, change, lastReplacement, lastFailedMove, lastChangeId, origin, seen);
+        true, id, lastSerial, change, lastReplacement, lastFailedMove, lastChangeId, origin, seen, hibernation);
   }
 
   public ClusterRecord begin(ChangeType type, String target, Instant now, String reason) {
@@ -143,7 +147,8 @@ public record ClusterRecord(
         lastFailedMove,
         id,
         origin,
-        lastSeen);
+        lastSeen,
+        hibernation);
   }
 
   public ClusterRecord allocate(int serial) {
@@ -156,7 +161,8 @@ public record ClusterRecord(
         lastFailedMove,
         lastChangeId,
         origin,
-        lastSeen);
+        lastSeen,
+        hibernation);
   }
 
   public ClusterRecord replaced(Replacement replacement) {
@@ -169,7 +175,8 @@ public record ClusterRecord(
         lastFailedMove,
         lastChangeId,
         origin,
-        lastSeen);
+        lastSeen,
+        hibernation);
   }
 
   /// The record after a move was given up. The next attempt waits.
@@ -183,7 +190,8 @@ public record ClusterRecord(
         now,
         lastChangeId,
         origin,
-        lastSeen);
+        lastSeen,
+        hibernation);
   }
 
   public ClusterRecord finished() {
@@ -196,7 +204,8 @@ public record ClusterRecord(
         lastFailedMove,
         lastChangeId,
         origin,
-        lastSeen);
+        lastSeen,
+        hibernation);
   }
 
   public ClusterRecord seeing(LastSeen seen) {
@@ -209,7 +218,22 @@ public record ClusterRecord(
         lastFailedMove,
         lastChangeId,
         origin,
-        seen);
+        seen,
+        hibernation);
+  }
+
+  public ClusterRecord hibernating(@Nullable Hibernation next) {
+    return new ClusterRecord(
+        bootstrapped,
+        clusterId,
+        lastSerial,
+        change,
+        lastReplacement,
+        lastFailedMove,
+        lastChangeId,
+        origin,
+        lastSeen,
+        next);
   }
 
   public ClusterRecord restoring(RestoreRecord restore) {
@@ -246,6 +270,7 @@ public record ClusterRecord(
         lastFailedMove,
         lastChangeId,
         next,
-        lastSeen);
+        lastSeen,
+        hibernation);
   }
 }

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// `members` have a StoreMember and are sorted by serial. `membership` is the store's member list,
 /// read linearizably. `requests` are the unfinished StoreOperations, oldest first. `nodes` is empty
-/// if the operator may not read them. `generation` is that of the StoreCluster.
+/// if the operator may not read them. `generation` is that of the StoreCluster. `schedules` are
+/// read only while `spec.replicas` is 0.
 public record ObservedState(
     Instant now,
     ClusterRecord clusterRecord,
@@ -29,7 +30,8 @@ public record ObservedState(
     CertificateState certificates,
     Map<String, NodeView> nodes,
     ObservedStandby standby,
-    long generation) {
+    long generation,
+    ReadResult<List<Schedule>> schedules) {
 
   /// The volumes that have no StoreMember, from this cluster and from previous ones.
   public List<String> existingVolumes() {
@@ -137,6 +139,11 @@ public record ObservedState(
       return volumes.size() > 1;
     }
   }
+
+  /// A StoreBackupSchedule of the cluster.
+  ///
+  /// @param savedRevision that of its newest backup of this cluster ID, or 0
+  public record Schedule(String name, boolean paused, long savedRevision) {}
 
   /// A Pod without a StoreMember.
   public record Stray(String name, String uid, boolean terminating, MemberHealth health) {}

@@ -11,6 +11,7 @@ import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreBackupSpec;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.jobs.CtlJob;
+import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.objects.ClusterSettings;
 import java.time.Duration;
 import java.util.List;
@@ -25,7 +26,7 @@ import java.util.stream.Stream;
 public record BackupEdits(Predicate<CtlJob> works) {
   private static final ClusterSettings CLUSTER = Demo.settings("");
   private static final BackupJobs JOBS =
-      new BackupJobs(CLUSTER, new BackupSource("a", List.of("demo-1"), true, null, null));
+      new BackupJobs(CLUSTER, new BackupSource("a", List.of("demo-1"), true, null, null, ClusterRecord.NONE));
 
   /// Enough for a full backup, its verification and a delta.
   private static final Duration PHASE = Duration.ofMinutes(7);
@@ -62,7 +63,7 @@ public record BackupEdits(Predicate<CtlJob> works) {
   private boolean run(ScheduleSimulation sim, StoreBackupSchedule schedule) {
     ScheduleSettings settings = sim.edit(schedule);
     StoreBackupSpec run = settings.run(BackupType.FULL);
-    sim.obstacle = isOfCluster(run) ? null : BackupSource.of(CLUSTER, null).obstacle();
+    sim.obstacle = isOfCluster(run) ? null : BackupSource.of(CLUSTER, null, ClusterRecord.NONE).obstacle();
     sim.failing.clear();
     if (!works.test(job(run, Optional.of(settings)))) {
       Stream.of(BackupType.values())

@@ -13,6 +13,7 @@ import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.RestoredData;
+import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.testkit.Seeds;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,6 +22,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// What a schedule does over time: by example, and under random faults.
@@ -148,6 +150,52 @@ final class SchedulePlannerTest {
 
     assertThat(secondsBetween(world.starts(DELTA))).hasSize(3).containsOnly(3600L);
     assertThat(world.status().unarchivedRevisions()).isZero();
+  }
+
+  private static void hibernate(ScheduleSimulation world) {
+    world.clusterRecord =
+        ClusterRecord.NONE.hibernating(
+            new ClusterRecord.Hibernation(world.now, world.revision, false));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, DELTA", "false, FULL"})
+  void hibernation_getsOneBackupAtOnce_thoughWritesGoOn(boolean hasDeltas, BackupType type) {
+    ScheduleSimulation world = settled();
+    world.hasDeltas = hasDeltas;
+    Instant since = world.now;
+
+    hibernate(world);
+    world.run(ofMinutes(10));
+
+    assertThat(world.starts).containsExactly(new ScheduleSimulation.Start(type, since));
+  }
+
+  @Test
+  void hibernation_ofAStoreThatIsSaved_getsNoBackup() {
+    ScheduleSimulation world = settled();
+    world.writes = false;
+    world.run(ofMinutes(10));
+    world.starts.clear();
+
+    hibernate(world);
+    world.run(ofMinutes(3));
+
+    assertThat(world.starts).isEmpty();
+  }
+
+  @Test
+  void hibernation_doesNotWaitForTheBackOffOfEarlierFailures_butHasItsOwn() {
+    ScheduleSimulation world = settled();
+    world.failing.put(DELTA, Reason.ACCESS_DENIED);
+    world.run(ofHours(1));
+    world.starts.clear();
+    Instant since = world.now;
+
+    hibernate(world);
+    world.run(ofMinutes(3));
+
+    assertThat(world.starts(DELTA)).containsExactly(since);
   }
 
   @Test

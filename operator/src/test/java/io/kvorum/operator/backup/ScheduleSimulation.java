@@ -19,6 +19,7 @@ import io.kvorum.operator.backup.ObservedSchedule.Run;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.kubernetes.ConditionList.Readiness;
 import io.kvorum.operator.kubernetes.StoreStates;
+import io.kvorum.operator.model.ClusterRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -48,6 +49,7 @@ final class ScheduleSimulation {
   @Nullable String gap;
   @Nullable String fork;
   @Nullable RestoredData restoredFrom;
+  ClusterRecord clusterRecord = ClusterRecord.NONE;
   long oldestRevision = 1;
   int runSeconds = 10;
 
@@ -111,7 +113,7 @@ final class ScheduleSimulation {
   }
 
   private ScheduleDecision pass() {
-    var source = new BackupSource(clusterId, List.of("demo-1"), hasDeltas, obstacle, restoredFrom);
+    var source = new BackupSource(clusterId, List.of("demo-1"), hasDeltas, obstacle, restoredFrom, clusterRecord);
     var observed =
         new ObservedSchedule(
             now,

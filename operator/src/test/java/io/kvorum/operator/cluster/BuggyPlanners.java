@@ -149,7 +149,8 @@ final class BuggyPlanners {
             o.certificates(),
             o.nodes(),
             o.standby(),
-            o.generation()));
+            o.generation(),
+            o.schedules()));
   }
 
   static Step ofPauses(DesiredState desired, ObservedState o) {
@@ -241,7 +242,8 @@ final class BuggyPlanners {
             o.certificates(),
             o.nodes(),
             o.standby(),
-            o.generation()));
+            o.generation(),
+            o.schedules()));
   }
 
   static Step ofExitCodes(DesiredState desired, ObservedState o) {
@@ -346,7 +348,8 @@ final class BuggyPlanners {
             o.certificates(),
             o.nodes(),
             o.standby(),
-            o.generation()));
+            o.generation(),
+            o.schedules()));
   }
 
   /// The budget of one or two members keeps them all.
@@ -474,7 +477,8 @@ final class BuggyPlanners {
             new CertificateState(hasty, null, c.usable(), "", Map.of()),
             o.nodes(),
             o.standby(),
-            o.generation()));
+            o.generation(),
+            o.schedules()));
   }
 
   /// The planner sees what `seen` makes of the observation.
@@ -499,7 +503,8 @@ final class BuggyPlanners {
         o.certificates(),
         nodes,
         ObservedStandby.NONE,
-        1);
+        1,
+        new ReadResult.Known<>(List.of()));
   }
 
   static ObservedState withoutCordons(ObservedState o) {

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.Defaults;
 import io.kvorum.crds.OperationType;
+import io.kvorum.crds.Reason;
 import io.kvorum.crds.StorageSpec;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.crds.StoreUserSpec;
 import io.kvorum.operator.Demo;
+import io.kvorum.operator.members.LastBackupRules;
 import io.kvorum.operator.members.RolloutRules;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.MaintenanceWindow;
@@ -19,6 +21,7 @@ import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import java.time.DayOfWeek;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.util.HashMap;
@@ -84,6 +87,7 @@ final class Chores {
           new Chore("maintenance: roll out in spite of a window", this::rollOutNow),
           new Chore("maintenance: pause", this::pause),
           new Chore("maintenance: stop the cluster", this::hibernate),
+          new Chore("maintenance: stop the cluster after a write", this::hibernateAfterWrite),
           new Chore("upgrades: upgrade the operator", this::restartOperator),
           new Chore("data: delete a claim", this::deleteClaim),
           new Chore("data: delete the cluster and apply it again", this::applyAgain),
@@ -340,6 +344,29 @@ final class Chores {
     maybeEdit();
     pick(List.<Runnable>of(this::changePassword, this::deleteUser, () -> {})).run();
     sim().scale(replicas);
+  }
+
+  /// The write is saved before the members stop. If the destination is down, they stop all the
+  /// same, and the status says what is missing.
+  private void hibernateAfterWrite() {
+    world.settle();
+    int replicas = sim().desired.replicas();
+    boolean isDown = random.nextInt(3) == 0;
+    world.note(isDown ? "the destination is down" : "the destination works");
+    world.backups.jobsFail = isDown;
+    world.backups.write();
+    sim().scale(0);
+    Instant late = sim().now.plus(LastBackupRules.LIMIT).plusSeconds(90);
+    world.runUntil(() -> sim().kubernetes.pods.values().stream().noneMatch(pod -> pod.running));
+    assertThat(sim().now).as("the end of the last member").isBefore(late);
+    world.runFor(Duration.ofMinutes(2));
+    assertThat(world.backups.observe().savedRevision() < sim().revision())
+        .as("a revision is in no backup")
+        .isEqualTo(isDown);
+    assertThat(world.warns(Reason.UNARCHIVED_REVISIONS)).as("the warning").isEqualTo(isDown);
+    world.backups.jobsFail = false;
+    sim().scale(replicas);
+    world.runUntil(() -> world.backups.observe().savedRevision() == world.backups.cluster().data.revision());
   }
 
   /// No pass runs meanwhile, and the new one remembers nothing.

@@ -135,6 +135,9 @@ public final class ClusterSimulation {
   /// Whether a policy rejects Pods with the settings that worked.
   boolean rejectsOldSettings;
 
+  /// The schedule, if the cluster has one.
+  @Nullable FakeBackups backups;
+
   /// What else lives by this clock.
   Runnable afterTick = () -> {};
 
@@ -718,8 +721,19 @@ public final class ClusterSimulation {
             certificates.observe(),
             kubernetes.views(now, desired.templates().http()),
             standby,
-            generation());
+            generation(),
+            schedules());
     return lastObserved;
+  }
+
+  private ReadResult<List<ObservedState.Schedule>> schedules() {
+    return new ReadResult.Known<>(
+        backups == null || desired.replicas() > 0 ? List.of() : List.of(backups.observe()));
+  }
+
+  /// The store's revision. Only a hibernation needs it here.
+  long revision() {
+    return backups == null || desired.replicas() > 0 ? 0 : backups.cluster().data.revision();
   }
 
   /// Only a Pod that differs from the present ones is tried.

@@ -8,12 +8,15 @@ import io.kvorum.crds.BackupVerification;
 import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreBackupStatus;
+import io.kvorum.operator.backup.ArchiveCoverage;
 import io.kvorum.operator.backup.BackupSource;
 import io.kvorum.operator.backup.ObservedSchedule;
 import io.kvorum.operator.backup.ScheduleDecision;
 import io.kvorum.operator.backup.SchedulePlanner;
 import io.kvorum.operator.backup.ScheduleSettings;
 import io.kvorum.operator.backup.ScheduleState;
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.RecoveryRecord;
 import java.time.Duration;
 import java.time.Instant;
@@ -62,6 +65,7 @@ final class FakeBackups {
     this.world = world;
     cluster = bucket.new Cluster();
     bucket.sites.add(this);
+    world.backups = this;
   }
 
   FakeBucket.Cluster cluster() {
@@ -91,7 +95,8 @@ final class FakeBackups {
 
   /// Follows the simulation, and runs the Job that is due.
   void step() {
-    if ((world.now.isBefore(wakeAt) && seenId.equals(world.clusterId())) || !world.hasQuorum()) {
+    boolean sleeps = world.now.isBefore(wakeAt) && seenId.equals(world.clusterId());
+    if ((sleeps && clusterRecord().hibernation() == null) || !world.hasQuorum()) {
       return;
     }
     follow();
@@ -106,6 +111,23 @@ final class FakeBackups {
                 || !settings.equals(USUAL))
         .as("a first backup is made or owed")
         .isTrue();
+  }
+
+  /// The schedule as the cluster's loop sees it.
+  ObservedState.Schedule observe() {
+    return new ObservedState.Schedule(
+        "nightly",
+        settings.spec().paused(),
+        memory
+            .map(ScheduleState::coverage)
+            .filter(coverage -> coverage.clusterId().equals(cluster.id))
+            .map(ArchiveCoverage::newest)
+            .map(StoreBackupStatus::revision)
+            .orElse(0L));
+  }
+
+  private ClusterRecord clusterRecord() {
+    return world.desired.replicas() == 0 ? world.kubernetes.clusterRecord : ClusterRecord.NONE;
   }
 
   void disturb(RandomGenerator random) {
@@ -197,7 +219,8 @@ final class FakeBackups {
             world.members(),
             !world.desired.runsEtcd(),
             null,
-            world.kubernetes.clusterRecord.origin().latestData().orElse(null));
+            world.kubernetes.clusterRecord.origin().latestData().orElse(null),
+            clusterRecord());
     ScheduleDecision decision =
         SchedulePlanner.next(
             settings,

@@ -46,6 +46,9 @@ final class FakeMembers implements AutoCloseable {
   private final List<Server> servers = new ArrayList<>();
   private final Map<Long, String> addresses = new ConcurrentSkipListMap<>();
   private final Map<Long, Member> members = new ConcurrentSkipListMap<>();
+
+  /// What every member reports.
+  volatile long revision = 7;
   private volatile long leader;
 
   /// Forgets the cluster. The servers stay, because each needs an address.
@@ -106,11 +109,11 @@ final class FakeMembers implements AutoCloseable {
     }
   }
 
-  private static ResponseHeader header(long id) {
+  private ResponseHeader header(long id) {
     return ResponseHeader.newBuilder()
         .setClusterId(CLUSTER_ID)
         .setMemberId(id)
-        .setRevision(7)
+        .setRevision(revision)
         .build();
   }
 

@@ -159,7 +159,7 @@ final class FakeRecovery {
     return new RecoveryState(
         readsFail ? new RestoreJobState.Unknown("the call timed out") : state,
         recovery == null ? null : candidate(recovery),
-        0,
+        world.revision(),
         nodes,
         ready,
         fencedVolumes.keySet().stream()

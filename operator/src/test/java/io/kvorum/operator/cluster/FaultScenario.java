@@ -502,7 +502,8 @@ final class FaultScenario {
             o.certificates(),
             o.nodes(),
             o.standby(),
-            o.generation());
+            o.generation(),
+            o.schedules());
     Step step = planner.apply(world.desired, emptied);
     if (confirmsAbsences
         && AbsenceRules.mustConfirm(world.desired, emptied, step, status.saved())) {
@@ -552,7 +553,8 @@ final class FaultScenario {
             o.certificates(),
             o.nodes(),
             o.standby(),
-            fresh.generation()),
+            fresh.generation(),
+            fresh.schedules()),
         old.version());
   }
 
@@ -577,7 +579,8 @@ final class FaultScenario {
         o.certificates(),
         o.nodes(),
         o.standby(),
-        o.generation());
+        o.generation(),
+        o.schedules());
   }
 
   /// False if the store rejected the step, which is tried again after a while. What Kubernetes

@@ -339,7 +339,8 @@ final class ManifestSimulation {
         certificates,
         o.nodes(),
         o.standby(),
-        o.generation());
+        o.generation(),
+        o.schedules());
   }
 
   private static Finding invalid(String why) {

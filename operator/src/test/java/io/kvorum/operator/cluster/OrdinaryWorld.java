@@ -3,6 +3,7 @@ package io.kvorum.operator.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.crds.Api;
+import io.kvorum.crds.Reason;
 import io.kvorum.crds.StorageSpec;
 import io.kvorum.crds.StoreOperationSpec.Fence;
 import io.kvorum.node.proto.standby.StandbyRecord;
@@ -26,6 +27,7 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A cluster with users and a schedule, in which only ordinary things happen. People do the
@@ -379,6 +381,12 @@ public final class OrdinaryWorld {
       users.restore(users.save());
     }
     clusterId = sim.clusterId();
+  }
+
+  boolean warns(Reason reason) {
+    return Stream.ofNullable(Objects.requireNonNull(status.saved()).warnings())
+        .flatMap(List::stream)
+        .anyMatch(warning -> warning.reason() == reason);
   }
 
   /// Whether clients can write, and a backup can be made.

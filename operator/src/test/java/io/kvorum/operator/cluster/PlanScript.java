@@ -8,6 +8,7 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.RemovalCause;
 import io.kvorum.crds.StorageSpec;
 import io.kvorum.operator.cluster.status.Stall;
+import io.kvorum.operator.members.LastBackupRules;
 import io.kvorum.operator.members.SpaceRules;
 import io.kvorum.operator.members.SuspensionRules;
 import io.kvorum.operator.model.CertificateState;
@@ -27,6 +28,7 @@ import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.PodState.NodeState;
 import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.RecoveryState;
+import io.kvorum.operator.model.RestoreJobState;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.SnapshotProgress;
@@ -57,8 +59,8 @@ import org.jspecify.annotations.Nullable;
 /// person has to do.
 ///
 /// `desired`, `cluster` and `list` lines change the defaults, which are a formed cluster of three
-/// that nothing is done to; an `operation` line is a StoreOperation, and a `node` line a Node;
-/// every other line is a member: its name, then words.
+/// that nothing is done to; an `operation` line is a StoreOperation, a `schedule` line a
+/// StoreBackupSchedule, and a `node` line a Node; every other line is a member: its name, then words.
 final class PlanScript {
 
   private static final Instant NOW = Instant.EPOCH.plus(Duration.ofDays(1));
@@ -68,6 +70,7 @@ final class PlanScript {
   private final List<ObservedMember> members = new ArrayList<>();
   private final List<MemberListEntry> listed = new ArrayList<>();
   private final List<OperationRequest> requests = new ArrayList<>();
+  private final List<ObservedState.Schedule> schedules = new ArrayList<>();
   private final Naming naming = new Naming("demo", "default");
   private final Map<String, NodeView> nodes = new HashMap<>();
   private final Map<Step, ObservedState.Rejection> rejectedSteps = new HashMap<>();
@@ -120,6 +123,12 @@ final class PlanScript {
                     !line.containsKey("unfit"),
                     Stream.of("cordoned", "pressure", "unfit", "down")
                         .noneMatch(line::containsKey)));
+        case "schedule" ->
+            schedules.add(
+                new ObservedState.Schedule(
+                    line.getOrDefault("name", "nightly"),
+                    line.containsKey("paused"),
+                    number(line, "saved", 0)));
         case "operation" -> requests.add(request(line));
         default -> member(line);
       }
@@ -135,7 +144,8 @@ final class PlanScript {
               cluster.containsKey("forItsSettings"),
               false));
     }
-    return StepText.of(Planner.next(desired(), observed()).step())
+    Step step = Planner.next(desired(), observed()).step();
+    return StepText.of(step)
         + Stall.of(desired(), observed())
             .map(stall ->
                 "\n%s %s — %s"
@@ -149,6 +159,10 @@ final class PlanScript {
             .orElse("")
         + SuspensionRules.rejection(desired(), observed())
             .map("\nWarning InvalidSpec — "::concat)
+            .orElse("")
+        + LastBackupRules.unarchived(new Situation(desired(), observed()))
+            .filter(_ -> step instanceof Step.Done)
+            .map(warning -> "\nWarning %s — %s".formatted(warning.reason().text(), warning.message()))
             .orElse("");
   }
 
@@ -290,11 +304,37 @@ final class PlanScript {
                 .orElse(null),
             rejectedSteps),
         requests,
-        RecoveryState.NONE,
+        new RecoveryState(
+            new RestoreJobState.Absent(),
+            null,
+            number(cluster, "revision", 0),
+            Map.of(),
+            Set.of(),
+            List.of(),
+            List.of(),
+            List.of()),
         CertificateState.NONE,
         nodes,
         ObservedStandby.NONE,
-        1);
+        1,
+        schedules());
+  }
+
+  private ReadResult<List<ObservedState.Schedule>> schedules() {
+    return cluster.containsKey("schedulesUnknown")
+        ? new ReadResult.Unknown<>("the call timed out")
+        : new ReadResult.Known<>(schedules);
+  }
+
+  /// `hibernates=AGE`, with `awaits=REVISION` or `stops`.
+  private ClusterRecord.@Nullable Hibernation hibernation() {
+    String age = cluster.get("hibernates");
+    return age == null
+        ? null
+        : new ClusterRecord.Hibernation(
+            ago(age),
+            cluster.containsKey("awaits") ? number(cluster, "awaits", 0) : null,
+            cluster.containsKey("stops"));
   }
 
   private ObservedState.Leftovers leftovers() {
@@ -341,7 +381,8 @@ final class PlanScript {
             cluster.getOrDefault("proven", "pod"),
             Optional.ofNullable(cluster.get("canary")).map(List::of).orElse(List.of()),
             Map.of(),
-            0));
+            number(cluster, "lastRevision", 0)),
+        hibernation());
   }
 
   private ClusterRecord.@Nullable Replacement replacement(String key) {

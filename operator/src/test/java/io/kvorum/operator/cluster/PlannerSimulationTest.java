@@ -422,7 +422,7 @@ final class PlannerSimulationTest {
     ClusterRecord l = o.clusterRecord();
     var forgot =
         new ClusterRecord(
-            false, null, l.lastSerial(), l.change(), null, null, 0, l.origin(), l.lastSeen());
+            false, null, l.lastSerial(), l.change(), null, null, 0, l.origin(), l.lastSeen(), l.hibernation());
     var noIds = new ArrayList<ObservedMember>();
     for (ObservedMember m : o.members()) {
       noIds.add(
@@ -466,7 +466,8 @@ final class PlannerSimulationTest {
             o.certificates(),
             o.nodes(),
             o.standby(),
-            o.generation()));
+            o.generation(),
+            o.schedules()));
   }
 
   private static Step noRecord(DesiredState desired, ObservedState o) {
@@ -501,7 +502,8 @@ final class PlannerSimulationTest {
             null,
             l.lastChangeId(),
             l.origin(),
-            l.lastSeen());
+            l.lastSeen(),
+            l.hibernation());
     return sound(desired, with(o, o.members(), low, o.membership()));
   }
 
@@ -546,6 +548,7 @@ final class PlannerSimulationTest {
         o.certificates(),
         o.nodes(),
         o.standby(),
-        o.generation());
+        o.generation(),
+        o.schedules());
   }
 }

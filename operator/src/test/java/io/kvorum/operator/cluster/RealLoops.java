@@ -57,7 +57,7 @@ final class RealLoops implements AutoCloseable {
   private static final int MAX_ROUNDS = 2_000;
   private static final String BACKUP_RESULT =
       """
-      {"kind": "Full", "name": "7-a", "clusterID": "c1", "timeline": "c1-2", "revision": 7}\
+      {"kind": "Full", "name": "7-a", "clusterID": "c1", "timeline": "c1-2", "revision": %d}\
       """;
 
   private final FakeMembers members;
@@ -248,7 +248,7 @@ final class RealLoops implements AutoCloseable {
     }
     if (!pod.getMetadata().getLabels().containsKey(Labels.ROLE)) {
       return "spec: {nodeName: any}\nstatus: {containerStatuses: [{name: store, state: {terminated: {exitCode: 0, message: '%s'}}}]}"
-          .formatted(BACKUP_RESULT);
+          .formatted(BACKUP_RESULT.formatted(members.revision));
     }
     return "spec: {nodeName: %s}\nstatus: {phase: Running, podIP: %s, conditions: [{type: Ready, status: 'True'}]}"
         .formatted("node-of-" + name, members.start(name));

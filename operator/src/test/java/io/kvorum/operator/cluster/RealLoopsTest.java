@@ -16,8 +16,10 @@ import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.crds.StoreUserSpec;
 import io.kvorum.operator.cluster.InMemoryApi.Answer;
+import io.kvorum.operator.members.LastBackupRules;
 import io.kvorum.operator.members.PodMapper;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
@@ -269,6 +271,28 @@ final class RealLoopsTest {
             "%s at %s Asia/Tokyo".formatted(opens.toLocalDate(), opens.toLocalTime()),
             "Pods demo-1, demo-2, demo-3 are waiting",
             "kubectl kvorum rollout demo -n default");
+  }
+
+  @ParameterizedTest(name = "Jobs are rejected: {0}")
+  @ValueSource(booleans = {false, true})
+  void hibernation_savesFirst_orSaysWhatNoBackupHolds(boolean isBroken) {
+    form(1);
+    schedule(loops);
+    loops.awaitReady("storebackupschedules/nightly");
+    members.revision += 4;
+    reject(isBroken ? "POST .*/jobs" : "", 500, WEBHOOK);
+    Instant began = loops.now;
+
+    loops.edit("replicas: 0");
+    runWithRestartsUntil(() -> status().health() == Health.HIBERNATED);
+
+    assertThat(loops.now).isBefore(began.plus(LastBackupRules.LIMIT).plusSeconds(120));
+    loops.restartOperator();
+    loops.runFor(Duration.ofMinutes(1));
+    assertThat(loops.api.list(StoreBackupSchedule.class).getFirst().getStatus().unarchivedRevisions())
+        .isEqualTo(isBroken ? 4 : 0);
+    assertThat(String.valueOf(status().warnings()))
+        .matches(isBroken ? ".*no backup holds the last 4 revisions.*" : "null");
   }
 
   /// The operator crashes after every step. A new one first takes three passes to apply the Services

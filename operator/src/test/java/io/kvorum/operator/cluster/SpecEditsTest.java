@@ -104,7 +104,8 @@ final class SpecEditsTest {
                     o.certificates(),
                     o.nodes(),
                     o.standby(),
-                    o.generation()));
+                    o.generation(),
+                    o.schedules()));
     assertFound("quotaBackendBytes: .1Ki", "clients cannot write");
 
     planner = BuggyPlanners.seeing(BuggyPlanners::withoutOutdatedVolumes);

@@ -214,7 +214,8 @@ public final class StepExecutorTest {
             none.certificates(),
             Map.of(),
             none.standby(),
-            none.generation());
+            none.generation(),
+            none.schedules());
     return new ClusterView(observed, Map.of(), Map.of(), Map.of(), null);
   }
 

@@ -86,7 +86,8 @@ final class StoreStatesTest {
                 Demo.settings("").desired().podSettings(),
                 List.of("demo-3"),
                 Map.of("demo-1", TlsSpec.ClientAuth.REQUIRED),
-                8)));
+                8),
+            new ClusterRecord.Hibernation(TIME, 8L, true)));
   }
 
   @Test

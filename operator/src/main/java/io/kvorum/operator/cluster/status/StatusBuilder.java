@@ -122,6 +122,7 @@ public final class StatusBuilder {
             .filter(warning ->
                 warning.reason() == Reason.RESTORED_WITH_WARNING
                     || warning.reason() == Reason.AWAITING_APPLICATIONS
+                    || warning.reason() == Reason.UNARCHIVED_REVISIONS
                     || warning.reason() == Reason.UNDECLARED_USERS));
   }
 

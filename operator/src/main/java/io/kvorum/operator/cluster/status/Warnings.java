@@ -7,6 +7,7 @@ import io.kvorum.crds.RestoredData;
 import io.kvorum.crds.StorageSpec;
 import io.kvorum.node.standby.Phases;
 import io.kvorum.operator.certificates.TlsRotationRules;
+import io.kvorum.operator.members.LastBackupRules;
 import io.kvorum.operator.members.SuspensionRules;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.MixedStores;
@@ -37,6 +38,7 @@ final class Warnings {
             unappliedFields(cluster),
             unusedVolumes(cluster),
             keptVolumes(cluster),
+            LastBackupRules.unarchived(cluster.situation()).filter(_ -> cluster.isHibernated()),
             Optional.ofNullable(cluster.result().undeclared()),
             cluster
                 .clusterRecord()
