@@ -25,11 +25,13 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// A destination that several Kubernetes share. It follows the real rules of ancestry and
 /// retention, and knows which writes each backup truly holds.
 ///
-/// Invariants: a cluster deletes only its own backups and those that a person gave up for it; the
+/// Invariants: a cluster deletes only its own backups, those that a person gave up for it, and
+/// those that the cluster could which it was restored from, if it has taken that one's place; the
 /// newest holds every saved write that no person gave up, except those of a drill that is declared
 /// or outlived; a cluster that is not the newest is told; the newest has no write of a drill.
 final class FakeBucket {
@@ -74,6 +76,22 @@ final class FakeBucket {
     private String supersededBy = "";
     private final Set<BackupName> givenUp = new HashSet<>();
 
+    /// The cluster whose timeline it was restored from, and the backups that this had then.
+    private @Nullable Cluster original;
+
+    private List<BackupName> restoredBackups = List.of();
+
+    Cluster() {
+      clusters.put(uid, this);
+    }
+
+    private boolean mayDeleteOfAnother(BackupName name) {
+      return givenUp.contains(name)
+          || (original != null
+              && original.site.equals(site)
+              && (restoredBackups.contains(name) || original.mayDeleteOfAnother(name)));
+    }
+
     void write() {
       var writes = (BitSet) data.writes().clone();
       writtenAt.put(serial, site);
@@ -116,6 +134,7 @@ final class FakeBucket {
     }
   }
 
+  private final Map<String, Cluster> clusters = new HashMap<>();
   private final Map<String, Timeline> timelines = new TreeMap<>();
   private final Map<BackupName, Data> truth = new HashMap<>();
   private final Map<Integer, String> writtenAt = new HashMap<>();
@@ -144,6 +163,8 @@ final class FakeBucket {
     var cluster = new Cluster();
     for (Timeline source : ancestry().candidates().stream().limit(1).toList()) {
       cluster.data = newest(source);
+      cluster.original = clusters.get(source.writer());
+      cluster.restoredBackups = source.backups();
       cluster.ancestors.add(
           source.id()
               + "/"
@@ -159,6 +180,11 @@ final class FakeBucket {
   /// The timelines that a restore would offer.
   List<String> candidates() {
     return ancestry().candidates().stream().map(Timeline::id).toList();
+  }
+
+  /// The timelines that the cluster's schedule asks to supersede, although it is not forked.
+  List<Timeline> presumedGone(Cluster cluster) {
+    return ancestry().presumedGone(Objects.requireNonNull(timelines.get(cluster.timeline)));
   }
 
   /// The oldest backup of a cluster, or else its present data.
@@ -316,7 +342,7 @@ final class FakeBucket {
 
   private void delete(Cluster cluster, String id, BackupName name) {
     Timeline from = Objects.requireNonNull(timelines.get(id));
-    assertThat(from.writer().equals(cluster.uid) || cluster.givenUp.contains(name))
+    assertThat(from.writer().equals(cluster.uid) || cluster.mayDeleteOfAnother(name))
         .as("%s deletes a backup of another cluster, %s", cluster.id, id)
         .isTrue();
     List<BackupName> left = from.backups().stream().filter(each -> !each.equals(name)).toList();

@@ -65,6 +65,7 @@ final class SharedBucketTest {
               bucket.sites.getFirst().become(production);
               save(bucket, production);
             }
+            assertThat(bucket.presumedGone(production)).as("what is to be superseded").isEmpty();
           }
         });
   }

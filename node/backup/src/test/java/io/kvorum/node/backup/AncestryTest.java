@@ -980,27 +980,59 @@ final class AncestryTest {
   }
 
   @Test
-  void disasters_needNoChoice_butPruningDoes() {
+  void disasters_needNoChoice_andRetentionGoesOn() {
     Cluster second = production.restored("b").atHome();
-    second.live(1);
-    Cluster third = second.restored("c").atHome();
-    assertThat(third.save(Run.FULL).warnings())
-        .singleElement()
-        .asString()
-        .contains("--supersede=a-1/3/4,b-1/1/5 ");
-    assertThat(candidates()).containsExactly("c-1");
+    assertThat(second.save(Run.FULL).warnings()).isEmpty();
+    second.restoreInPlace("c", 3);
+    assertThat(second.save(Run.FULL).warnings()).as("after a restore in place").isEmpty();
+    Cluster third = second.restored("e").atHome();
+    assertThat(third.save(Run.FULL).warnings()).as("after another disaster").isEmpty();
+    assertThat(candidates()).containsExactly("e-1");
 
-    third.supersede("a-1", "c-1");
-    third.save(Run.DELTA);
-    List<BackupName> kept = backups("a-1");
-    third.restored("d").live(12);
-    assertThat(backups("a-1"))
+    List<BackupName> kept = backups("c-1");
+    Cluster drill = third.restored("d");
+    drill.purpose = ArchiveWriter.Purpose.DRILL;
+    drill.live(12);
+    assertThat(backups("c-1"))
         .as("after a drill with the same manifests")
         .isNotEmpty()
         .isEqualTo(kept);
+
     third.live(12);
+    assertThat(List.of("a-1", "b-1", "c-1")).allMatch(id -> backups(id).isEmpty());
+    assertThat(backups("e-1")).hasSize(3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lacks a backup", "is a drill", "is forked"})
+  void restoreAtHome_prunesNothing_ifIt(String how) {
+    Cluster copy = production.restored("b").atHome();
+    switch (how) {
+      case "lacks a backup" -> production.live(1);
+      case "is a drill" -> copy.purpose = ArchiveWriter.Purpose.DRILL;
+      default -> production.restored("c").atHome().save(Run.FULL);
+    }
+    List<BackupName> before = backups("a-1");
+
+    copy.live(12);
+
+    assertThat(backups("a-1")).isEqualTo(before);
+    assertThat(copy.save(Run.DELTA).fork().contains("--supersede="))
+        .isEqualTo(!how.equals("is a drill"));
+  }
+
+  @Test
+  void adoptedVolumes_needAChoiceForPruning() {
+    Cluster adopted = production.cloned().atHome();
+    assertThat(adopted.save(Run.FULL).warnings())
+        .singleElement()
+        .asString()
+        .contains("--supersede=a-1/3/4 ");
+
+    adopted.supersede("a-1", "a-2");
+    adopted.live(12);
+
     assertThat(backups("a-1")).isEmpty();
-    assertThat(backups("b-1")).hasSize(1);
   }
 
   /// A full destination is pruned although the run fails.

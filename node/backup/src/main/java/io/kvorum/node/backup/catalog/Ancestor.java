@@ -92,6 +92,11 @@ public record Ancestor(
     return kind == Kind.SAME_SITE || kind == Kind.SUPERSEDED;
   }
 
+  /// Whether the child began as a restore of the other timeline, in the place of its cluster.
+  boolean isRestoreAtSameSite() {
+    return kind == Kind.SAME_SITE && startRevision > 0;
+  }
+
   /// Whether a timeline is the named one, and has no later backup.
   boolean reaches(Timeline other) {
     return timeline.equals(other.id())

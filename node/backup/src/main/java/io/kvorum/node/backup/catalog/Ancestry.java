@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 /// A drill and a restore after a disaster look the same, and the original's silence proves nothing.
 /// So a copy succeeds its parent only at the same site, where both cannot exist at once. Elsewhere
 /// it is a branch. Both are candidates, unless the branch has no writes of its own, is a declared
-/// drill, or has fallen silent while its parent went on. No copy prunes.
+/// drill, or has fallen silent while its parent went on. No branch prunes.
 ///
 /// @param timelines those without backups too
 public record Ancestry(List<Timeline> timelines) {
@@ -136,14 +136,26 @@ public record Ancestry(List<Timeline> timelines) {
     return counted().filter(other -> areRelated(own, other) && !succeeded.contains(other)).toList();
   }
 
-  /// The timelines that a person has given up for this timeline's writer. It may prune no others.
+  /// The timelines that this one may prune besides itself: those that a person has given up for its
+  /// writer, and those that it has inherited.
   public List<Timeline> replacedBy(Timeline own) {
-    return reached(
-        own,
+    Stream<Ancestor> givenUp =
         line(own).stream()
             .filter(each -> each.id().equals(own.id()) || each.sharesWriterWith(own))
             .flatMap(each -> each.ancestors().stream())
-            .filter(each -> !each.isParent()));
+            .filter(each -> !each.isParent());
+    return reached(own, Stream.concat(givenUp, inherited(own)));
+  }
+
+  /// A cluster that was restored from the last backup of a lost one, at its site, has all of its
+  /// saved data. So it takes over the retention of those backups, and of those that the lost one
+  /// could prune. Adopted volumes inherit nothing, because old ones of etcd may pass for current.
+  /// Nor does a forked timeline, because a person may yet choose the other side.
+  private Stream<Ancestor> inherited(Timeline own) {
+    return own.isDrill() || !forks(own).isEmpty()
+        ? Stream.empty()
+        : records(follow(own, Ancestor::isRestoreAtSameSite))
+            .filter(each -> each.isRestoreAtSameSite() || !each.isParent());
   }
 
   /// The timelines that this one succeeds but may not prune.
