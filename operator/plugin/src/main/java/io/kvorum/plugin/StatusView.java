@@ -40,6 +40,8 @@ public record StatusView(
   static final String OPERATOR_LABELS =
       "app.kubernetes.io/name=kvorum,app.kubernetes.io/component=operator";
 
+  private static final String NOTHING_TO_DO = "nothing to do";
+
   public static StatusView of(StoreCluster cluster, List<OperationRequest> operations) {
     StoreClusterStatus status =
         Objects.requireNonNullElse(cluster.getStatus(), StoreClusterStatus.EMPTY);
@@ -137,7 +139,7 @@ public record StatusView(
     return switch (status.health()) {
       case HEALTHY ->
           status.standby() == null
-              ? "nothing to do"
+              ? nextWhileHealthy(status)
               : "it is a standby at revision %d, %d behind; a StoreOperation of type CutOver opens it"
                   .formatted(status.standby().revision(), status.standby().lagRevisions());
       case PROGRESSING -> nextWhileWaiting(status).orElse("wait for the operator to finish");
@@ -151,6 +153,12 @@ public record StatusView(
       case DEGRADED -> nextWhileDegraded(status);
       default -> "fix the problem below";
     };
+  }
+
+  private static String nextWhileHealthy(StoreClusterStatus status) {
+    return ConditionList.hasReason(status.conditions(), ConditionType.READY, Reason.UNDECLARED_AUTH)
+        ? "add auth: {enabled: true} to the spec, so that you can log in; the line below says more"
+        : NOTHING_TO_DO;
   }
 
   private static String nextWhileDegraded(StoreClusterStatus status) {

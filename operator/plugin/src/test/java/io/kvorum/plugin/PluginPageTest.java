@@ -3,7 +3,9 @@ package io.kvorum.plugin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.Finding;
 import io.kvorum.crds.OperationType;
+import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.operator.cluster.ClusterSimulation;
 import io.kvorum.operator.cluster.NodePool;
@@ -18,6 +20,7 @@ import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StepOutcome;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.testkit.Golden;
@@ -110,12 +113,23 @@ final class PluginPageTest {
         .contains("Locked out: clients that do not log in as a user\n");
   }
 
+  @Test
+  void status_ofDataWithUndeclaredAuth_beginsWithTheRemedy() {
+    var demo = new Demo(THREE);
+    demo.accountWarnings = List.of(new Finding(Reason.UNDECLARED_AUTH, "why"));
+
+    assertThat(demo.after(1).status())
+        .containsPattern("^default/demo is Healthy: .* Next: add auth: \\{enabled: true}")
+        .containsOnlyOnce("\nUndeclaredAuth: why\n");
+  }
+
   /// A formed cluster of three.
   private static final class Demo {
 
     private final ClusterSimulation world = new ClusterSimulation(3, false);
     private final StoreCluster cluster;
     private final ClusterSettings settings;
+    private List<Finding> accountWarnings = List.of();
 
     Demo(String spec) {
       cluster = cluster(spec);
@@ -179,8 +193,8 @@ final class PluginPageTest {
                   member.createdAt()));
         }
       }
-      cluster.setStatus(
-          StatusBuilder.of(cluster, settings, observed, details, StepResult.of(decision)));
+      var result = new StepResult(decision, new StepOutcome.Applied(), null, null, accountWarnings);
+      cluster.setStatus(StatusBuilder.of(cluster, settings, observed, details, result));
       return decision.step();
     }
 

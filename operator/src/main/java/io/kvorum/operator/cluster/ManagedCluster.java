@@ -190,7 +190,7 @@ final class ManagedCluster implements AutoCloseable {
             outcome,
             stores.takeAccessDenied().orElse(null),
             hasOwnUsers ? users.finding(settings) : null,
-            users.undeclared());
+            users.warnings());
     StoreClusterStatus before = cluster.getStatus();
     StoreClusterStatus status =
         StatusBuilder.of(cluster, settings, observed, view.details(), result);

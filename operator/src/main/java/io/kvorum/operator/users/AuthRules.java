@@ -1,6 +1,7 @@
 package io.kvorum.operator.users;
 
 import com.google.common.base.Ascii;
+import com.google.common.collect.Sets;
 import io.kvorum.crds.AuthSpec;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
@@ -168,6 +169,38 @@ public final class AuthRules {
 
   private static boolean isAmong(Set<BuiltInUser> builtIn, String name) {
     return builtIn.stream().anyMatch(user -> user.username().equals(name));
+  }
+
+  /// What the owner should know about the accounts. Without `spec.auth`, the remedy for root is to
+  /// add that, so root is not named among the unmanaged users.
+  public static List<Finding> warnings(
+      ObservedAccounts seen, Set<BuiltInUser> builtIn, boolean isRestored) {
+    Optional<Finding> ofAuth = undeclaredAuth(seen, isRestored);
+    Set<BuiltInUser> explained =
+        ofAuth.isPresent() ? Sets.union(builtIn, Set.of(BuiltInUser.ROOT)) : builtIn;
+    return Stream.concat(ofAuth.stream(), undeclared(seen.store(), explained, isRestored).stream())
+        .toList();
+  }
+
+  /// The warning for data that came with authentication, while the spec says nothing about it.
+  /// Root's password may have been lost with the earlier cluster's Secret.
+  private static Optional<Finding> undeclaredAuth(ObservedAccounts seen, boolean isRestored) {
+    boolean wasManaged = seen.store().isManaged(BuiltInUser.ROOT.username());
+    if (seen.settings().spec().auth() != null
+        || !seen.store().enabled()
+        || !(wasManaged || isRestored)) {
+      return Optional.empty();
+    }
+    String remedy =
+        wasManaged
+            ? "add auth: {enabled: true} to the spec, and root gets a new password in Secret "
+                + seen.settings().naming().secretOf(BuiltInUser.ROOT)
+            : "add auth: {enabled: true, rootPasswordSecretRef: {name: SECRET}} to the spec, and root gets the password in that Secret";
+    return Optional.of(
+        new Finding(
+            Reason.UNDECLARED_AUTH,
+            "only earlier passwords work, because the data has authentication enabled and the StoreCluster has no spec.auth; "
+                + remedy));
   }
 
   /// A warning that names the unmanaged users whose access may have been revoked: all after a

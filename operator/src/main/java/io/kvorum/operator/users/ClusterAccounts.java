@@ -107,7 +107,7 @@ public final class ClusterAccounts {
   private @Nullable String clusterId;
   private @Nullable AuthSpec applied;
   private @Nullable Finding finding;
-  private @Nullable Finding undeclared;
+  private List<Finding> warnings = List.of();
 
   /// What the cluster's loop has observed.
   ///
@@ -227,12 +227,13 @@ public final class ClusterAccounts {
   void resume(StoreCluster cluster) {
     StoreClusterStatus status =
         Objects.requireNonNullElse(cluster.getStatus(), StoreClusterStatus.EMPTY);
-    undeclared =
+    warnings =
         Optional.ofNullable(status.warnings()).stream()
             .flatMap(List::stream)
-            .filter(warning -> warning.reason() == Reason.UNDECLARED_USERS)
-            .findFirst()
-            .orElse(null);
+            .filter(warning ->
+                warning.reason() == Reason.UNDECLARED_AUTH
+                    || warning.reason() == Reason.UNDECLARED_USERS)
+            .toList();
     if (ConditionList.holds(status.conditions(), ConditionType.READY)
         && Objects.equals(status.observedGeneration(), cluster.getMetadata().getGeneration())) {
       applied = cluster.getSpec().auth();
@@ -253,9 +254,9 @@ public final class ClusterAccounts {
         : AuthRules.CONFIGURING;
   }
 
-  /// The last result of [AuthRules#undeclared] for this store.
-  public @Nullable Finding undeclared() {
-    return undeclared;
+  /// The last result of [AuthRules#warnings] for this store.
+  public List<Finding> warnings() {
+    return warnings;
   }
 
   /// Passes an observation on to the users' loops. It makes no call.
@@ -268,7 +269,7 @@ public final class ClusterAccounts {
     if (isOtherStore) {
       stores.logOut();
       agreement.forget();
-      undeclared = clusterId == null ? undeclared : null;
+      warnings = clusterId == null ? warnings : List.of();
       clusterId = cluster.id();
       applied = null;
       finding = null;
@@ -472,11 +473,10 @@ public final class ClusterAccounts {
     Set<String> awaited = current.cluster().awaited();
     closedSince = seen.closed() || !Agreement.isOpen(seen.store(), awaited) ? since : null;
     mayBeClosed = false;
-    undeclared =
+    warnings =
         seen.closed()
-            ? null
-            : AuthRules.undeclared(seen.store(), builtIn.keySet(), current.cluster().isRestored())
-                .orElse(null);
+            ? List.of()
+            : AuthRules.warnings(seen, builtIn.keySet(), current.cluster().isRestored());
     List<String> orphans = AuthRules.orphans(seen.store(), builtIn.keySet(), declared);
     AccountStep step =
         AuthRules.next(

@@ -14,6 +14,7 @@ import io.kvorum.crds.StoreUserStatus;
 import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.tenancy.AccountsResponse;
 import io.kvorum.node.proto.tenancy.ListedRole;
+import io.kvorum.operator.Demo;
 import io.kvorum.operator.model.BuiltInUser;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.PodPolicy;
@@ -267,6 +268,26 @@ final class UserRulesTest {
     assertThat(sweep(false)).isInstanceOf(AccountStep.Report.class);
     assertThat(requests(sweep(true)))
         .containsExactly("name: \"app\"", "name: \"app~12\"", "role: \"kvorum:user:app\"");
+  }
+
+  @ParameterizedTest(name = "restored: {0}")
+  @ValueSource(booleans = {false, true})
+  void rootOfAnEarlierCluster_withoutSpecAuth_asksOnlyForThat(boolean isRestored) {
+    addManaged("root");
+    StoredAccounts stored = StoredAccounts.of(store.setEnabled(true).build());
+
+    assertThat(
+            AuthRules.warnings(
+                ObservedAccounts.of(Demo.settings(""), stored, false), Set.of(), isRestored))
+        .singleElement()
+        .asString()
+        .contains("add auth: {enabled: true} to the spec", "Secret demo-root");
+    assertThat(
+            AuthRules.warnings(
+                ObservedAccounts.of(Demo.settings("auth: {}"), stored, false),
+                Set.of(BuiltInUser.ROOT),
+                isRestored))
+        .isEmpty();
   }
 
   @Test

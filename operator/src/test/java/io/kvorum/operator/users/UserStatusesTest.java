@@ -513,7 +513,12 @@ final class UserStatusesTest {
 
     assertThat(news()).noneMatch(each -> each.reason() == Reason.UNDECLARED_USERS);
     isRestored = true;
-    assertThat(news()).anyMatch(each -> each.message().endsWith("these 2: old~2, root"));
+    assertThat(news()).anyMatch(each -> each.message().endsWith("these 1: old~2"));
+    assertThat(news())
+        .filteredOn(each -> each.reason() == Reason.UNDECLARED_AUTH)
+        .singleElement()
+        .asString()
+        .contains("only earlier passwords work", "rootPasswordSecretRef");
   }
 
   private List<Finding> news() {
@@ -532,7 +537,7 @@ final class UserStatusesTest {
             new StepOutcome.Nothing(),
             null,
             null,
-            cluster.undeclared());
+            cluster.warnings());
     return StatusBuilder.news(
         null, StatusBuilder.of(Demo.cluster(""), Demo.settings(""), observed, Map.of(), result));
   }

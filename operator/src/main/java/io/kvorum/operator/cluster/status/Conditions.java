@@ -73,11 +73,16 @@ final class Conditions {
   }
 
   List<Condition> list() {
+    // The store serves its applications, but its owner may be locked out. Lists show only Ready.
+    Finding notable =
+        notReady != null || cluster.isHibernated()
+            ? notReady
+            : cluster.result().accountWarning(Reason.UNDECLARED_AUTH).orElse(null);
     list.add(
         ConditionType.READY,
         notReady == null,
-        notReady != null
-            ? notReady
+        notable != null
+            ? notable
             : cluster.isHibernated()
                 ? hibernated()
                 : asExpected(

@@ -123,6 +123,7 @@ public final class StatusBuilder {
                 warning.reason() == Reason.RESTORED_WITH_WARNING
                     || warning.reason() == Reason.AWAITING_APPLICATIONS
                     || warning.reason() == Reason.UNARCHIVED_REVISIONS
+                    || warning.reason() == Reason.UNDECLARED_AUTH
                     || warning.reason() == Reason.UNDECLARED_USERS));
   }
 

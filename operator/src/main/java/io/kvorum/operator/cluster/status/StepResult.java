@@ -1,9 +1,11 @@
 package io.kvorum.operator.cluster.status;
 
 import io.kvorum.crds.Finding;
+import io.kvorum.crds.Reason;
 import io.kvorum.operator.model.Decision;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -11,21 +13,25 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param accessDenied the store's message, if it rejected the operator as not root
 /// @param auth why the store is not as `spec.auth` says
-/// @param undeclared names the users that the operator does not manage
+/// @param accountWarnings tell of the accounts that the operator does not manage
 public record StepResult(
     Decision decision,
     StepOutcome outcome,
     @Nullable String accessDenied,
     @Nullable Finding auth,
-    @Nullable Finding undeclared) {
+    List<Finding> accountWarnings) {
 
   /// A step that met no resistance.
   public static StepResult of(Decision decision) {
-    return new StepResult(decision, new StepOutcome.Applied(), null, null, null);
+    return new StepResult(decision, new StepOutcome.Applied(), null, null, List.of());
   }
 
   Step step() {
     return decision.step();
+  }
+
+  Optional<Finding> accountWarning(Reason reason) {
+    return accountWarnings.stream().filter(warning -> warning.reason() == reason).findFirst();
   }
 
   boolean madeStep() {

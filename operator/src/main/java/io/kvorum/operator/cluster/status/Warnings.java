@@ -39,7 +39,8 @@ final class Warnings {
             unusedVolumes(cluster),
             keptVolumes(cluster),
             LastBackupRules.unarchived(cluster.situation()).filter(_ -> cluster.isHibernated()),
-            Optional.ofNullable(cluster.result().undeclared()),
+            cluster.result().accountWarning(Reason.UNDECLARED_AUTH),
+            cluster.result().accountWarning(Reason.UNDECLARED_USERS),
             cluster
                 .clusterRecord()
                 .origin()

@@ -329,7 +329,7 @@ final class StatusBuilderTest {
             Demo.settings("replicas: 1"),
             observed,
             Map.of(),
-            new StepResult(other, new StepOutcome.Applied(), null, null, null));
+            new StepResult(other, new StepOutcome.Applied(), null, null, List.of()));
 
     assertThat(condition(ConditionType.STALLED, status)).startsWith(stalled);
   }
@@ -353,7 +353,7 @@ final class StatusBuilderTest {
 
   private static StepResult withoutEffect(Step step) {
     return new StepResult(
-        new Decision(step, List.of()), new StepOutcome.Nothing(), null, null, null);
+        new Decision(step, List.of()), new StepOutcome.Nothing(), null, null, List.of());
   }
 
   private static String degraded(int restarts, Problem problem) {
@@ -386,7 +386,7 @@ final class StatusBuilderTest {
         Demo.observed(
             ClusterRecord.NONE.formed("c1").allocate(2), members, list, CertificateState.NONE),
         details,
-        new StepResult(decision, new StepOutcome.Nothing(), accessDenied, null, null));
+        new StepResult(decision, new StepOutcome.Nothing(), accessDenied, null, List.of()));
   }
 
   private static String condition(ConditionType type, StoreClusterStatus status) {
