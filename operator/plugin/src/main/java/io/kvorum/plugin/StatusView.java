@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,15 @@ public record StatusView(
 
   private static final String NOTHING_TO_DO = "nothing to do";
 
+  /// Why a sound schedule of a healthy cluster is not ready for a moment.
+  private static final Set<Reason> SCHEDULE_STARTS =
+      Set.of(
+          Reason.FIRST_BACKUP,
+          Reason.CLUSTER_NOT_FOUND,
+          Reason.FORMING,
+          Reason.HIBERNATED,
+          Reason.NO_QUORUM);
+
   public static StatusView of(StoreCluster cluster, List<OperationRequest> operations) {
     StoreClusterStatus status =
         Objects.requireNonNullElse(cluster.getStatus(), StoreClusterStatus.EMPTY);
@@ -55,11 +65,27 @@ public record StatusView(
         members(status));
   }
 
-  /// A copy with a line for each schedule.
+  /// A copy with a line for each schedule. One that fails is the next thing to do, unless the
+  /// cluster has another.
   StatusView with(List<StoreBackupSchedule> schedules) {
     List<String> lines =
         Stream.concat(details.stream(), schedules.stream().map(BackupCommand::line)).toList();
-    return new StatusView(namespace, name, health, summary, next, lines, members);
+    String first =
+        schedules.stream()
+            .filter(schedule -> next.equals(NOTHING_TO_DO) && isFailing(schedule))
+            .findFirst()
+            .map(schedule ->
+                "check StoreBackupSchedule %s, or you may be unable to restore; its line below says what is wrong"
+                    .formatted(PluginClient.name(schedule)))
+            .orElse(next);
+    return new StatusView(namespace, name, health, summary, first, lines, members);
+  }
+
+  private static boolean isFailing(StoreBackupSchedule schedule) {
+    return Optional.ofNullable(schedule.getStatus())
+        .flatMap(status -> ifFalse(status.conditions(), ConditionType.READY))
+        .filter(why -> !SCHEDULE_STARTS.contains(why.reason()))
+        .isPresent();
   }
 
   /// A copy that does not trust the status if the operator has been down for longer than a restart.

@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.Health;
+import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreCluster;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class StatusViewTest {
   @Test
@@ -42,6 +45,29 @@ final class StatusViewTest {
     assertThat(
             PlanCommand.noteOnObstacle(waiting("Degraded", "CannotStart", "Forming").getStatus()))
         .contains("The cluster is currently waiting: m");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "True, BackedUp, nothing to do",
+    "False, FirstBackup, nothing to do",
+    "False, AccessDenied, check StoreBackupSchedule nightly"
+  })
+  void scheduleThatFails_isTheNextThingToDo(String ready, String reason, String next) {
+    StoreCluster cluster =
+        Serialization.unmarshal(
+            "metadata: {name: demo, namespace: default}\nspec: {}\nstatus: {health: Healthy}",
+            StoreCluster.class);
+    StoreBackupSchedule schedule =
+        Serialization.unmarshal(
+            """
+            metadata: {name: nightly}
+            status: {conditions: [{type: Ready, status: "%s", reason: %s, message: m}]}
+            """
+                .formatted(ready, reason),
+            StoreBackupSchedule.class);
+
+    assertThat(StatusView.of(cluster, List.of()).with(List.of(schedule)).next()).startsWith(next);
   }
 
   private static String next(String health, String waitsFor) {
