@@ -23,6 +23,7 @@ public enum Reason implements ApiName {
   LOW_SPACE,
   AWAITING_APPLICATIONS,
   RECOVERED,
+  RESTORED,
   SHARED_NODE,
   QUORUM_IN_ONE_ZONE,
 

@@ -31,6 +31,7 @@ import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.MemberArguments;
 import io.kvorum.operator.objects.PodPolicy;
+import io.kvorum.operator.recovery.RestoreRules;
 import io.kvorum.operator.standby.StandbyRules;
 import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.users.AuthRules;
@@ -198,6 +199,10 @@ final class ManagedCluster implements AutoCloseable {
         .metrics()
         .reconciled(id, ClusterStats.of(settings.desired(), observed, status), step, outcome);
     reportStep(cluster, step, outcome);
+    if (outcome instanceof StepOutcome.Applied) {
+      RestoreRules.completion(situation, step, settings.importFrom() != null)
+          .ifPresent(message -> shared.events().record(cluster, false, Reason.RESTORED, message));
+    }
     // After a write, the next reconciliation starts immediately and can save minor changes.
     boolean canWait =
         outcome instanceof StepOutcome.Applied

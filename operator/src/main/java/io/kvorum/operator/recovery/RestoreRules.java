@@ -1,6 +1,7 @@
 package io.kvorum.operator.recovery;
 
 import io.kvorum.crds.Finding;
+import io.kvorum.crds.OperationType;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.RestoredData;
 import io.kvorum.operator.members.RecordRules;
@@ -8,6 +9,7 @@ import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.Obstacle;
+import io.kvorum.operator.model.OperationRequest;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.RestoreJobState;
 import io.kvorum.operator.model.RestoreRecord;
@@ -61,6 +63,30 @@ public final class RestoreRules {
             RecordRules.cleanUp(
                 seed, false, "the restored backup may be older than the retired volumes"))
         .filter(step -> s.objection(step).isEmpty());
+  }
+
+  /// What an Event says if this step completes a restore. The Events of a restore's other steps
+  /// name only Pods and volumes. A store that starts empty has revision 1.
+  ///
+  /// @param isImport whether the first data is a copy of a running etcd
+  public static Optional<String> completion(Situation s, Step step, boolean isImport) {
+    return switch (step) {
+      case Step.UpdateOperationStatus(var request, var progress)
+          when request.type() == OperationType.RESTORE
+              && progress.phase() == OperationRequest.Phase.SUCCEEDED ->
+          Optional.of(
+              "the restore of StoreOperation %s is complete: %s"
+                  .formatted(request.name(), progress.message()));
+      case Step.UpdateClusterState(var next, var _)
+          when next.bootstrapped() && !s.clusterRecord().bootstrapped() && !isImport ->
+          next.origin()
+              .latestData()
+              .filter(data -> data.revision() > 1)
+              .map(data ->
+                  "the restore is complete: the cluster has started with revision %d of %s"
+                      .formatted(data.revision(), data.source()));
+      default -> Optional.empty();
+    };
   }
 
   /// Why the restore is stuck. A failure is reported until a later Job succeeds.

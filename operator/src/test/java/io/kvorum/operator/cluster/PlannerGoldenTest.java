@@ -4,8 +4,11 @@ import io.kvorum.crds.OperationType;
 import io.kvorum.crds.StorageSpec;
 import io.kvorum.operator.cluster.FakeKubernetes.Pod;
 import io.kvorum.operator.model.DesiredState;
+import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
+import io.kvorum.operator.recovery.RestoreRules;
 import io.kvorum.testkit.Golden;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -56,6 +59,7 @@ final class PlannerGoldenTest {
         case "edit-restore" -> world.restoreFrom(command.args().getFirst());
         case "remove-restore" -> world.restoreFrom(null);
         case "recover" -> world.askForRecovery(command.args().getFirst(), world.clusterId());
+        case "restore-in-place" -> world.askForRestore(world.clusterId());
         case "nodes-up" -> world.kubernetes.deadNodes.clear();
         case "fail-job" -> world.recoveries.nextJobFails = true;
         case "acknowledge" -> world.acknowledgeDataLoss();
@@ -119,7 +123,8 @@ final class PlannerGoldenTest {
       String shown = "";
       world.tick(Duration.ZERO);
       while (Duration.between(start, world.now).compareTo(limit) < 0) {
-        Step step = Planner.next(world.desired, world.observe()).step();
+        ObservedState observed = world.observe();
+        Step step = Planner.next(world.desired, observed).step();
         String outcome = perform(world, step);
         String text = StepText.of(step) + outcome;
         boolean waits = step instanceof Step.Wait || !outcome.isEmpty();
@@ -127,6 +132,8 @@ final class PlannerGoldenTest {
           transcript.append(
               "%4ds %s%n".formatted(Duration.between(start, world.now).toSeconds(), text));
         }
+        RestoreRules.completion(new Situation(world.desired, observed), step, false)
+            .ifPresent(event -> transcript.append("      Event Restored — " + event + "\n"));
         shown = waits ? text : "";
         if (step instanceof Step.Done) {
           return transcript.toString();
