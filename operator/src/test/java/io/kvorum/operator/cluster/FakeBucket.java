@@ -86,9 +86,11 @@ final class FakeBucket {
     }
 
     private boolean mayDeleteOfAnother(BackupName name) {
+      // This bug is left to the invariant that a drill is never the newest.
+      boolean ignoresSite = bugs.contains(Bug.SITE_IS_IGNORED);
       return givenUp.contains(name)
           || (original != null
-              && original.site.equals(site)
+              && (original.site.equals(site) || ignoresSite)
               && (restoredBackups.contains(name) || original.mayDeleteOfAnother(name)));
     }
 

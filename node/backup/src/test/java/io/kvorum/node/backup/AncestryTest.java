@@ -1010,7 +1010,7 @@ final class AncestryTest {
     switch (how) {
       case "lacks a backup" -> production.live(1);
       case "is a drill" -> copy.purpose = ArchiveWriter.Purpose.DRILL;
-      default -> production.restored("c").atHome().save(Run.FULL);
+      default -> production.restored("c").atHome().live(1);
     }
     List<BackupName> before = backups("a-1");
 
@@ -1128,7 +1128,7 @@ final class AncestryTest {
   @ParameterizedTest
   @CsvSource({
     "drill, a-1, 3",
-    "disaster, b-1, 3",
+    "disaster, b-1, 2",
     "clone, a-2, 3",
     "stale, a-1 a-2, 3",
     "in place, b-1, 2"
