@@ -103,7 +103,7 @@ final class PlanCommand implements Callable<Integer> {
   }
 
   /// The plugin does not know the store's revision, and so not whether a backup is needed.
-  static Optional<String> noteOnHibernation(Situation s) {
+  private static Optional<String> noteOnHibernation(Situation s) {
     return s.hibernates() && LastBackupRules.mayBegin(s)
         ? Optional.of(
             "Before the members stop, they wait up to %d minutes for a last backup. Stop your applications first, or their last writes are only on the volumes."

@@ -503,8 +503,8 @@ final class BuggyPlanners {
         o.certificates(),
         nodes,
         ObservedStandby.NONE,
-        1,
-        new ReadResult.Known<>(List.of()));
+        o.generation(),
+        o.schedules());
   }
 
   static ObservedState withoutCordons(ObservedState o) {
