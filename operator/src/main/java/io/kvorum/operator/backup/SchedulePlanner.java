@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Each type of run is due at a time that follows from its last success, however many times were
 /// missed since. So downtime ends in one catch-up, and a failed run stays due. The type that has
-/// waited longest goes first, so none starves another. A cluster that is about to hibernate gets one
-/// last backup at once, and no other run.
+/// waited longest goes first, so none starves another. A cluster that is about to hibernate gets
+/// one last backup at once, and no other run.
 public final class SchedulePlanner {
 
   /// Users, roles and leases change without a new revision, and the bucket may have been emptied.

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /// Keeps the members of a cluster that hibernates running until its schedules have saved its data.
 ///
 /// The cluster records the revision that it had when the hibernation began. Each schedule finds
-/// that in the record, and makes a backup. The members stop once the schedules' statuses show it, or
-/// after [#LIMIT].
+/// that in the record, and makes a backup. The members stop once the schedules' statuses show it,
+/// or after [#LIMIT].
 ///
 /// Clients can write until the members have stopped, and the operator cannot keep them out. Waiting
 /// for those writes too would never end in a busy store. So they are only reported.
@@ -33,7 +33,7 @@ public final class LastBackupRules {
 
   private LastBackupRules() {}
 
-  /// The steps that come before [RepairRules#hibernate] stops a member, and after the cluster wakes.
+  /// The steps that come before [RepairRules#hibernate] stops a member, and on waking.
   public static Stream<Step> next(Situation s) {
     Hibernation recorded = s.clusterRecord().hibernation();
     if (s.desired().replicas() > 0) {

@@ -60,7 +60,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// `desired`, `cluster` and `list` lines change the defaults, which are a formed cluster of three
 /// that nothing is done to; an `operation` line is a StoreOperation, a `schedule` line a
-/// StoreBackupSchedule, and a `node` line a Node; every other line is a member: its name, then words.
+/// StoreBackupSchedule, and a `node` line a Node; every other line is a member: its name, then
+/// words.
 final class PlanScript {
 
   private static final Instant NOW = Instant.EPOCH.plus(Duration.ofDays(1));

@@ -295,8 +295,8 @@ final class RealLoopsTest {
         .matches(isBroken ? ".*no backup holds the last 4 revisions.*" : "null");
   }
 
-  /// The operator crashes after every step. A new one first takes three passes to apply the Services
-  /// and the disruption budget again.
+  /// The operator crashes after every step. A new one first takes three passes to apply the
+  /// Services and the disruption budget again.
   private void runWithRestartsUntil(BooleanSupplier done) {
     for (int restarts = 0; !done.getAsBoolean(); restarts++) {
       assertThat(restarts).as("the restarts until %s", loops.api.conditions()).isLessThan(100);
