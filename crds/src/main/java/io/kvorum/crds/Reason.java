@@ -23,6 +23,7 @@ public enum Reason implements ApiName {
   LOW_SPACE,
   AWAITING_APPLICATIONS,
   RECOVERED,
+  RESTORED,
   SHARED_NODE,
   QUORUM_IN_ONE_ZONE,
 
@@ -66,7 +67,9 @@ public enum Reason implements ApiName {
   CLUSTER_ID_MISMATCH,
 
   RESTORED_WITH_WARNING,
+  UNDECLARED_AUTH,
   UNDECLARED_USERS,
+  UNARCHIVED_REVISIONS,
   THROTTLED,
 
   // A standby.

@@ -102,7 +102,9 @@ public final class Demo {
         RecoveryState.NONE,
         certificates,
         Map.of(),
-        ObservedStandby.NONE);
+        ObservedStandby.NONE,
+        1,
+        new ReadResult.Known<>(List.of()));
   }
 
   /// A new object with what a backup tool keeps of the old one: no UID and no status.

@@ -179,7 +179,9 @@ final class ClusterModel {
         start.recovery(),
         start.certificates(),
         start.nodes(),
-        start.standby().with(List.copyOf(agents)));
+        start.standby().with(List.copyOf(agents)),
+        start.generation(),
+        start.schedules());
   }
 
   Forecast.Entry entry(Step step) {

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,17 @@ public record StatusView(
   static final String OPERATOR_LABELS =
       "app.kubernetes.io/name=kvorum,app.kubernetes.io/component=operator";
 
+  private static final String NOTHING_TO_DO = "nothing to do";
+
+  /// Why a sound schedule of a healthy cluster is not ready for a moment.
+  private static final Set<Reason> SCHEDULE_STARTS =
+      Set.of(
+          Reason.FIRST_BACKUP,
+          Reason.CLUSTER_NOT_FOUND,
+          Reason.FORMING,
+          Reason.HIBERNATED,
+          Reason.NO_QUORUM);
+
   public static StatusView of(StoreCluster cluster, List<OperationRequest> operations) {
     StoreClusterStatus status =
         Objects.requireNonNullElse(cluster.getStatus(), StoreClusterStatus.EMPTY);
@@ -53,11 +65,27 @@ public record StatusView(
         members(status));
   }
 
-  /// A copy with a line for each schedule.
+  /// A copy with a line for each schedule. One that fails is the next thing to do, unless the
+  /// cluster has another.
   StatusView with(List<StoreBackupSchedule> schedules) {
     List<String> lines =
         Stream.concat(details.stream(), schedules.stream().map(BackupCommand::line)).toList();
-    return new StatusView(namespace, name, health, summary, next, lines, members);
+    String first =
+        schedules.stream()
+            .filter(schedule -> next.equals(NOTHING_TO_DO) && isFailing(schedule))
+            .findFirst()
+            .map(schedule ->
+                "check StoreBackupSchedule %s, or you may be unable to restore; its line below says what is wrong"
+                    .formatted(PluginClient.name(schedule)))
+            .orElse(next);
+    return new StatusView(namespace, name, health, summary, first, lines, members);
+  }
+
+  private static boolean isFailing(StoreBackupSchedule schedule) {
+    return Optional.ofNullable(schedule.getStatus())
+        .flatMap(status -> ifFalse(status.conditions(), ConditionType.READY))
+        .filter(why -> !SCHEDULE_STARTS.contains(why.reason()))
+        .isPresent();
   }
 
   /// A copy that does not trust the status if the operator has been down for longer than a restart.
@@ -122,6 +150,13 @@ public record StatusView(
     if (Boolean.TRUE.equals(cluster.getSpec().paused())) {
       return "set spec.paused to false; the operator makes no repairs while it is true";
     }
+    if (ConditionList.hasReason(
+            status.conditions(), ConditionType.READY, Reason.AWAITING_MAINTENANCE_WINDOW)
+        && status.health() == Health.PROGRESSING) {
+      return "the members restart in the next maintenance window, at %s; to restart them now, run kubectl kvorum rollout %s%s"
+          .formatted(
+              status.nextMaintenanceTime(), PluginClient.name(cluster), inNamespace(cluster));
+    }
     Reason stall =
         ConditionList.ifTrue(status.conditions(), ConditionType.STALLED)
             .map(Finding::reason)
@@ -130,7 +165,7 @@ public record StatusView(
     return switch (status.health()) {
       case HEALTHY ->
           status.standby() == null
-              ? "nothing to do"
+              ? nextWhileHealthy(status)
               : "it is a standby at revision %d, %d behind; a StoreOperation of type CutOver opens it"
                   .formatted(status.standby().revision(), status.standby().lagRevisions());
       case PROGRESSING -> nextWhileWaiting(status).orElse("wait for the operator to finish");
@@ -144,6 +179,12 @@ public record StatusView(
       case DEGRADED -> nextWhileDegraded(status);
       default -> "fix the problem below";
     };
+  }
+
+  private static String nextWhileHealthy(StoreClusterStatus status) {
+    return ConditionList.hasReason(status.conditions(), ConditionType.READY, Reason.UNDECLARED_AUTH)
+        ? "add auth: {enabled: true} to the spec, so that you can log in; the line below says more"
+        : NOTHING_TO_DO;
   }
 
   private static String nextWhileDegraded(StoreClusterStatus status) {

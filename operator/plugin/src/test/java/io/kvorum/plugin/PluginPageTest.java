@@ -3,7 +3,9 @@ package io.kvorum.plugin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.Finding;
 import io.kvorum.crds.OperationType;
+import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.operator.cluster.ClusterSimulation;
 import io.kvorum.operator.cluster.NodePool;
@@ -18,6 +20,7 @@ import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StepOutcome;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.testkit.Golden;
@@ -46,6 +49,9 @@ final class PluginPageTest {
   private static final String THREE = "replicas: 3, version: 0.1.0";
   private static final String MANUAL = THREE + ", failurePolicy: {mode: Manual}";
 
+  private static final String WINDOW =
+      ", maintenanceWindows: [{days: [Sat], start: '02:00', duration: 4h, timeZone: Europe/Berlin}]";
+
   private static final Map<String, Supplier<String>> EXAMPLES =
       Map.ofEntries(
           Map.entry("status healthy", () -> new Demo(THREE).status()),
@@ -57,6 +63,13 @@ final class PluginPageTest {
           Map.entry(
               "status down",
               () -> new Demo(THREE).loseNodeOf("demo-2").loseNodeOf("demo-3").after(90).status()),
+          Map.entry(
+              "status window", () -> new Demo(THREE + WINDOW).outdatePods().after(1).status()),
+          Map.entry(
+              "plan window",
+              () ->
+                  new Demo("replicas: 1, version: 0.1.0" + WINDOW)
+                      .plan("replicas: 1, version: 0.2.0" + WINDOW)),
           Map.entry("plan grow", () -> new Demo(THREE).plan("replicas: 5, version: 0.1.0")),
           Map.entry("plan upgrade", () -> new Demo(THREE).plan("replicas: 3, version: 0.2.0")),
           Map.entry("plan move", () -> new Demo(THREE).planNewPool()),
@@ -100,12 +113,23 @@ final class PluginPageTest {
         .contains("Locked out: clients that do not log in as a user\n");
   }
 
+  @Test
+  void status_ofDataWithUndeclaredAuth_beginsWithTheRemedy() {
+    var demo = new Demo(THREE);
+    demo.accountWarnings = List.of(new Finding(Reason.UNDECLARED_AUTH, "why"));
+
+    assertThat(demo.after(1).status())
+        .containsPattern("^default/demo is Healthy: .* Next: add auth: \\{enabled: true}")
+        .containsOnlyOnce("\nUndeclaredAuth: why\n");
+  }
+
   /// A formed cluster of three.
   private static final class Demo {
 
     private final ClusterSimulation world = new ClusterSimulation(3, false);
     private final StoreCluster cluster;
     private final ClusterSettings settings;
+    private List<Finding> accountWarnings = List.of();
 
     Demo(String spec) {
       cluster = cluster(spec);
@@ -127,6 +151,11 @@ final class PluginPageTest {
 
     Demo replace(String member) {
       world.ask(OperationType.REPLACE_MEMBER, member);
+      return this;
+    }
+
+    Demo outdatePods() {
+      world.outdatePods();
       return this;
     }
 
@@ -164,8 +193,8 @@ final class PluginPageTest {
                   member.createdAt()));
         }
       }
-      cluster.setStatus(
-          StatusBuilder.of(cluster, settings, observed, details, StepResult.of(decision)));
+      var result = new StepResult(decision, new StepOutcome.Applied(), null, null, accountWarnings);
+      cluster.setStatus(StatusBuilder.of(cluster, settings, observed, details, result));
       return decision.step();
     }
 

@@ -148,7 +148,9 @@ final class BuggyPlanners {
             o.recovery(),
             o.certificates(),
             o.nodes(),
-            o.standby()));
+            o.standby(),
+            o.generation(),
+            o.schedules()));
   }
 
   static Step ofPauses(DesiredState desired, ObservedState o) {
@@ -239,7 +241,9 @@ final class BuggyPlanners {
             o.recovery(),
             o.certificates(),
             o.nodes(),
-            o.standby()));
+            o.standby(),
+            o.generation(),
+            o.schedules()));
   }
 
   static Step ofExitCodes(DesiredState desired, ObservedState o) {
@@ -343,7 +347,9 @@ final class BuggyPlanners {
             o.recovery(),
             o.certificates(),
             o.nodes(),
-            o.standby()));
+            o.standby(),
+            o.generation(),
+            o.schedules()));
   }
 
   /// The budget of one or two members keeps them all.
@@ -470,7 +476,9 @@ final class BuggyPlanners {
             o.recovery(),
             new CertificateState(hasty, null, c.usable(), "", Map.of()),
             o.nodes(),
-            o.standby()));
+            o.standby(),
+            o.generation(),
+            o.schedules()));
   }
 
   /// The planner sees what `seen` makes of the observation.
@@ -494,7 +502,9 @@ final class BuggyPlanners {
         o.recovery(),
         o.certificates(),
         nodes,
-        ObservedStandby.NONE);
+        ObservedStandby.NONE,
+        o.generation(),
+        o.schedules());
   }
 
   static ObservedState withoutCordons(ObservedState o) {

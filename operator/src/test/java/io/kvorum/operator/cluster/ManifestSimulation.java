@@ -338,7 +338,9 @@ final class ManifestSimulation {
         o.recovery(),
         certificates,
         o.nodes(),
-        o.standby());
+        o.standby(),
+        o.generation(),
+        o.schedules());
   }
 
   private static Finding invalid(String why) {

@@ -103,7 +103,9 @@ final class SpecEditsTest {
                     o.recovery(),
                     o.certificates(),
                     o.nodes(),
-                    o.standby()));
+                    o.standby(),
+                    o.generation(),
+                    o.schedules()));
     assertFound("quotaBackendBytes: .1Ki", "clients cannot write");
 
     planner = BuggyPlanners.seeing(BuggyPlanners::withoutOutdatedVolumes);
