@@ -86,6 +86,9 @@ spec:
                     x-kubernetes-validations:
                     - message: must be at least 10s
                       rule: self >= duration('10s')
+                    - message: must be at most 24h; to make only full backups, set
+                        mode to Disabled
+                      rule: self <= duration('24h')
                   maxHeldHistory:
                     anyOf:
                     - type: integer
@@ -94,8 +97,15 @@ spec:
                     description: How much compacted history the members keep until
                       it is saved.
                     minimum: 1.0
-                    pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                    pattern: ^[0-9]{1,15}(\.[0-9]{1,3})? ?([A-DF-Za-df-z][A-Za-z]{0,4})?$
                     x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: write a size between 1Mi and 1Pi with a unit of Kubernetes,
+                        such as 512Mi or 8Gi; a number without a unit counts bytes,
+                        m means thousandths, and MB and GB do not exist
+                      rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Mi'))
+                        >= 0 && quantity(string(self)).compareTo(quantity('1Pi'))
+                        <= 0
                   mode:
                     default: Enabled
                     description: With Disabled, only full backups are made.
@@ -327,6 +337,14 @@ spec:
                           pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                           x-kubernetes-int-or-string: true
                         type: object
+                        x-kubernetes-validations:
+                        - message: write memory with a unit of Kubernetes, such as
+                            512Mi or 2Gi; a number without a unit counts bytes, m
+                            means thousandths, and MB and GB do not exist
+                          rule: '!(''memory'' in self) || (isQuantity(string(self[''memory'']))
+                            && (quantity(string(self[''memory''])).compareTo(quantity(''1Mi''))
+                            >= 0 || quantity(string(self[''memory''])).compareTo(quantity(''0''))
+                            == 0))'
                       requests:
                         additionalProperties:
                           anyOf:
@@ -335,6 +353,14 @@ spec:
                           pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                           x-kubernetes-int-or-string: true
                         type: object
+                        x-kubernetes-validations:
+                        - message: write memory with a unit of Kubernetes, such as
+                            512Mi or 2Gi; a number without a unit counts bytes, m
+                            means thousandths, and MB and GB do not exist
+                          rule: '!(''memory'' in self) || (isQuantity(string(self[''memory'']))
+                            && (quantity(string(self[''memory''])).compareTo(quantity(''1Mi''))
+                            >= 0 || quantity(string(self[''memory''])).compareTo(quantity(''0''))
+                            == 0))'
                     type: object
                   workVolume:
                     description: 'A temporary volume for the Job''s files. It needs
@@ -348,8 +374,16 @@ spec:
                         - type: string
                         description: Size of the volume, such as 20Gi.
                         minimum: 1.0
-                        pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                        pattern: ^[0-9]{1,15}(\.[0-9]{1,3})? ?([A-DF-Za-df-z][A-Za-z]{0,4})?$
                         x-kubernetes-int-or-string: true
+                        x-kubernetes-validations:
+                        - message: write a size between 1Mi and 1Pi with a unit of
+                            Kubernetes, such as 512Mi or 8Gi; a number without a unit
+                            counts bytes, m means thousandths, and MB and GB do not
+                            exist
+                          rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Mi'))
+                            >= 0 && quantity(string(self)).compareTo(quantity('1Pi'))
+                            <= 0
                       storageClassName:
                         description: 'StorageClass of the volume. Default: the default
                           StorageClass.'
@@ -612,6 +646,24 @@ spec:
                 - revision
                 - time
                 type: object
+              warnings:
+                description: Values in the spec that apply, but usually are a mistake.
+                items:
+                  properties:
+                    message:
+                      description: What is wrong, and what to do.
+                      type: string
+                    reason:
+                      description: The cause in one word.
+                      type: string
+                  required:
+                  - message
+                  - reason
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - reason
+                x-kubernetes-list-type: map
             type: object
         required:
         - spec

@@ -109,8 +109,8 @@ spec:
                           - type: string
                           description: 'Its users'' writes are rejected when the keys
                             under the prefix take this much. Default: no limit.'
-                          minimum: 1.0
-                          pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                          minimum: 1000000.0
+                          pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?([KMGTP]i|[kMGTP])|[1-9][0-9]{6,14})$
                           x-kubernetes-int-or-string: true
                       required:
                       - namespace
@@ -264,6 +264,15 @@ spec:
                                   pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                                   x-kubernetes-int-or-string: true
                                 type: object
+                                x-kubernetes-validations:
+                                - message: write memory with a unit of Kubernetes,
+                                    such as 512Mi or 2Gi; a number without a unit
+                                    counts bytes, m means thousandths, and MB and
+                                    GB do not exist
+                                  rule: '!(''memory'' in self) || (isQuantity(string(self[''memory'']))
+                                    && (quantity(string(self[''memory''])).compareTo(quantity(''1Mi''))
+                                    >= 0 || quantity(string(self[''memory''])).compareTo(quantity(''0''))
+                                    == 0))'
                               requests:
                                 additionalProperties:
                                   anyOf:
@@ -272,6 +281,15 @@ spec:
                                   pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                                   x-kubernetes-int-or-string: true
                                 type: object
+                                x-kubernetes-validations:
+                                - message: write memory with a unit of Kubernetes,
+                                    such as 512Mi or 2Gi; a number without a unit
+                                    counts bytes, m means thousandths, and MB and
+                                    GB do not exist
+                                  rule: '!(''memory'' in self) || (isQuantity(string(self[''memory'']))
+                                    && (quantity(string(self[''memory''])).compareTo(quantity(''1Mi''))
+                                    >= 0 || quantity(string(self[''memory''])).compareTo(quantity(''0''))
+                                    == 0))'
                             type: object
                           workVolume:
                             description: 'A temporary volume for the Job''s files.
@@ -285,8 +303,16 @@ spec:
                                 - type: string
                                 description: Size of the volume, such as 20Gi.
                                 minimum: 1.0
-                                pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,3})? ?([A-DF-Za-df-z][A-Za-z]{0,4})?$
                                 x-kubernetes-int-or-string: true
+                                x-kubernetes-validations:
+                                - message: write a size between 1Mi and 1Pi with a
+                                    unit of Kubernetes, such as 512Mi or 8Gi; a number
+                                    without a unit counts bytes, m means thousandths,
+                                    and MB and GB do not exist
+                                  rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Mi'))
+                                    >= 0 && quantity(string(self)).compareTo(quantity('1Pi'))
+                                    <= 0
                               storageClassName:
                                 description: 'StorageClass of the volume. Default:
                                   the default StorageClass.'
@@ -635,6 +661,15 @@ spec:
                                   pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                                   x-kubernetes-int-or-string: true
                                 type: object
+                                x-kubernetes-validations:
+                                - message: write memory with a unit of Kubernetes,
+                                    such as 512Mi or 2Gi; a number without a unit
+                                    counts bytes, m means thousandths, and MB and
+                                    GB do not exist
+                                  rule: '!(''memory'' in self) || (isQuantity(string(self[''memory'']))
+                                    && (quantity(string(self[''memory''])).compareTo(quantity(''1Mi''))
+                                    >= 0 || quantity(string(self[''memory''])).compareTo(quantity(''0''))
+                                    == 0))'
                               requests:
                                 additionalProperties:
                                   anyOf:
@@ -643,6 +678,15 @@ spec:
                                   pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                                   x-kubernetes-int-or-string: true
                                 type: object
+                                x-kubernetes-validations:
+                                - message: write memory with a unit of Kubernetes,
+                                    such as 512Mi or 2Gi; a number without a unit
+                                    counts bytes, m means thousandths, and MB and
+                                    GB do not exist
+                                  rule: '!(''memory'' in self) || (isQuantity(string(self[''memory'']))
+                                    && (quantity(string(self[''memory''])).compareTo(quantity(''1Mi''))
+                                    >= 0 || quantity(string(self[''memory''])).compareTo(quantity(''0''))
+                                    == 0))'
                             type: object
                           workVolume:
                             description: 'A temporary volume for the Job''s files.
@@ -656,8 +700,16 @@ spec:
                                 - type: string
                                 description: Size of the volume, such as 20Gi.
                                 minimum: 1.0
-                                pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,3})? ?([A-DF-Za-df-z][A-Za-z]{0,4})?$
                                 x-kubernetes-int-or-string: true
+                                x-kubernetes-validations:
+                                - message: write a size between 1Mi and 1Pi with a
+                                    unit of Kubernetes, such as 512Mi or 8Gi; a number
+                                    without a unit counts bytes, m means thousandths,
+                                    and MB and GB do not exist
+                                  rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Mi'))
+                                    >= 0 && quantity(string(self)).compareTo(quantity('1Pi'))
+                                    <= 0
                               storageClassName:
                                 description: 'StorageClass of the volume. Default:
                                   the default StorageClass.'
@@ -799,8 +851,15 @@ spec:
                       must be less than storage.size. Default: half of storage.size,
                       or a quarter for the engine Etcd, and at most 8Gi.'
                     minimum: 1.0
-                    pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                    pattern: ^[0-9]{1,15}(\.[0-9]{1,3})? ?([A-DF-Za-df-z][A-Za-z]{0,4})?$
                     x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: write a size between 1Mi and 1Pi with a unit of Kubernetes,
+                        such as 512Mi or 8Gi; a number without a unit counts bytes,
+                        m means thousandths, and MB and GB do not exist
+                      rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Mi'))
+                        >= 0 && quantity(string(self)).compareTo(quantity('1Pi'))
+                        <= 0
                 type: object
                 x-kubernetes-validations:
                 - message: electionTimeout must be at least five times heartbeatInterval
@@ -876,6 +935,10 @@ spec:
                     maxLength: 28
                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                     type: string
+                    x-kubernetes-validations:
+                    - message: must be at least 1s; to turn replacements off, set
+                        mode to Manual
+                      rule: self >= duration('1s')
                   replaceAfterDrain:
                     default: 2h
                     description: How long a member waits for its node while that is
@@ -1047,6 +1110,14 @@ spec:
                           pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                           x-kubernetes-int-or-string: true
                         type: object
+                        x-kubernetes-validations:
+                        - message: write memory with a unit of Kubernetes, such as
+                            512Mi or 2Gi; a number without a unit counts bytes, m
+                            means thousandths, and MB and GB do not exist
+                          rule: '!(''memory'' in self) || (isQuantity(string(self[''memory'']))
+                            && (quantity(string(self[''memory''])).compareTo(quantity(''1Mi''))
+                            >= 0 || quantity(string(self[''memory''])).compareTo(quantity(''0''))
+                            == 0))'
                       requests:
                         additionalProperties:
                           anyOf:
@@ -1055,6 +1126,14 @@ spec:
                           pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                           x-kubernetes-int-or-string: true
                         type: object
+                        x-kubernetes-validations:
+                        - message: write memory with a unit of Kubernetes, such as
+                            512Mi or 2Gi; a number without a unit counts bytes, m
+                            means thousandths, and MB and GB do not exist
+                          rule: '!(''memory'' in self) || (isQuantity(string(self[''memory'']))
+                            && (quantity(string(self[''memory''])).compareTo(quantity(''1Mi''))
+                            >= 0 || quantity(string(self[''memory''])).compareTo(quantity(''0''))
+                            == 0))'
                     type: object
                   workVolume:
                     description: 'A temporary volume for the Job''s files. It needs
@@ -1068,8 +1147,16 @@ spec:
                         - type: string
                         description: Size of the volume, such as 20Gi.
                         minimum: 1.0
-                        pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                        pattern: ^[0-9]{1,15}(\.[0-9]{1,3})? ?([A-DF-Za-df-z][A-Za-z]{0,4})?$
                         x-kubernetes-int-or-string: true
+                        x-kubernetes-validations:
+                        - message: write a size between 1Mi and 1Pi with a unit of
+                            Kubernetes, such as 512Mi or 8Gi; a number without a unit
+                            counts bytes, m means thousandths, and MB and GB do not
+                            exist
+                          rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Mi'))
+                            >= 0 && quantity(string(self)).compareTo(quantity('1Pi'))
+                            <= 0
                       storageClassName:
                         description: 'StorageClass of the volume. Default: the default
                           StorageClass.'
@@ -1209,6 +1296,14 @@ spec:
                       pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                       x-kubernetes-int-or-string: true
                     type: object
+                    x-kubernetes-validations:
+                    - message: write memory with a unit of Kubernetes, such as 512Mi
+                        or 2Gi; a number without a unit counts bytes, m means thousandths,
+                        and MB and GB do not exist
+                      rule: '!(''memory'' in self) || (isQuantity(string(self[''memory'']))
+                        && (quantity(string(self[''memory''])).compareTo(quantity(''1Mi''))
+                        >= 0 || quantity(string(self[''memory''])).compareTo(quantity(''0''))
+                        == 0))'
                   requests:
                     additionalProperties:
                       anyOf:
@@ -1217,6 +1312,14 @@ spec:
                       pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                       x-kubernetes-int-or-string: true
                     type: object
+                    x-kubernetes-validations:
+                    - message: write memory with a unit of Kubernetes, such as 512Mi
+                        or 2Gi; a number without a unit counts bytes, m means thousandths,
+                        and MB and GB do not exist
+                      rule: '!(''memory'' in self) || (isQuantity(string(self[''memory'']))
+                        && (quantity(string(self[''memory''])).compareTo(quantity(''1Mi''))
+                        >= 0 || quantity(string(self[''memory''])).compareTo(quantity(''0''))
+                        == 0))'
                 type: object
               service:
                 default:
@@ -1294,6 +1397,11 @@ spec:
                     - LoadBalancer
                     type: string
                 type: object
+                x-kubernetes-validations:
+                - message: loadBalancerSourceRanges restricts only the type LoadBalancer;
+                    for other types, remove it and use a NetworkPolicy
+                  rule: self.type == 'LoadBalancer' || !has(self.loadBalancerSourceRanges)
+                    || self.loadBalancerSourceRanges.size() == 0
               storage:
                 default:
                   existingVolumes: Wait
@@ -1357,8 +1465,15 @@ spec:
                       the volumes. With a smaller one, the members are replaced one
                       by one, if the data fits.
                     minimum: 1.0
-                    pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                    pattern: ^[0-9]{1,15}(\.[0-9]{1,3})? ?([A-DF-Za-df-z][A-Za-z]{0,4})?$
                     x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: write a size between 1Mi and 1Pi with a unit of Kubernetes,
+                        such as 512Mi or 8Gi; a number without a unit counts bytes,
+                        m means thousandths, and MB and GB do not exist
+                      rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Mi'))
+                        >= 0 && quantity(string(self)).compareTo(quantity('1Pi'))
+                        <= 0
                   storageClassName:
                     description: 'StorageClass of the volumes. With another class,
                       the members are replaced one by one. Default: the default StorageClass.'
@@ -1379,7 +1494,6 @@ spec:
                 default:
                   client:
                     caOverlap: 168h
-                    clientAuth: Required
                   peer:
                     source: Operator
                 description: TLS settings. By default only traffic between members
@@ -1388,7 +1502,6 @@ spec:
                   client:
                     default:
                       caOverlap: 168h
-                      clientAuth: Required
                     description: TLS between clients and members.
                     properties:
                       applicationSecretMetadata:
@@ -1431,10 +1544,9 @@ spec:
                         pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                         type: string
                       clientAuth:
-                        default: Required
-                        description: Whether clients must present a certificate, may,
-                          or are not asked for one. It has no effect when source is
-                          None.
+                        description: 'Whether clients must present a certificate,
+                          may, or are not asked for one. It has no effect when source
+                          is None. Default: Required.'
                         enum:
                         - Required
                         - Optional
@@ -1554,8 +1666,12 @@ spec:
                         keep the field, or to admit those clients, set it to the Secret
                         that has the certificate of the members
                       rule: has(self.clientCASecretRef) || !has(oldSelf.clientCASecretRef)
-                        || self.clientAuth == 'None' || !has(self.source) || self.source
-                        in ['Operator', 'None']
+                        || (has(self.clientAuth) && self.clientAuth == 'None') ||
+                        !has(self.source) || self.source in ['Operator', 'None']
+                    - message: 'clientAuth and applicationSecretMetadata do not turn
+                        TLS on; add source: Operator to encrypt the traffic of clients,
+                        or remove them'
+                      rule: has(self.source) || !(has(self.clientAuth) || has(self.applicationSecretMetadata))
                   peer:
                     default:
                       source: Operator
@@ -1645,10 +1761,12 @@ spec:
                 || !self.version.matches('^v?3[.]')
             - message: config.quotaBackendBytes must be less than storage.size; remove
                 it to get a quota that follows the size
-              rule: '!has(self.config.quotaBackendBytes) || quantity(string(self.config.quotaBackendBytes)).isLessThan(quantity(string(self.storage.size)))'
+              rule: '!has(self.config.quotaBackendBytes) || !isQuantity(string(self.config.quotaBackendBytes))
+                || !isQuantity(string(self.storage.size)) || quantity(string(self.config.quotaBackendBytes)).isLessThan(quantity(string(self.storage.size)))'
             - message: upstream etcd has no optional client certificates; choose Required
                 or None
-              rule: self.engine != 'Etcd' || self.tls.client.clientAuth != 'Optional'
+              rule: self.engine != 'Etcd' || !has(self.tls.client.clientAuth) || self.tls.client.clientAuth
+                != 'Optional'
             - message: bootstrap.importFrom needs the engine Kvorum, and TLS between
                 the members
               rule: '!has(self.bootstrap) || !has(self.bootstrap.importFrom) || (self.engine

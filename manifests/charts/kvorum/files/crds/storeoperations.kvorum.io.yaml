@@ -94,6 +94,10 @@ spec:
                     maxLength: 28
                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                     type: string
+                    x-kubernetes-validations:
+                    - message: must be more than 0s, or every cut-over is rolled back;
+                        the default is 10s
+                      rule: self > duration('0s')
                   serviceRef:
                     description: A Service in this namespace that selects the new
                       members afterwards.
@@ -231,6 +235,14 @@ spec:
                               pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                               x-kubernetes-int-or-string: true
                             type: object
+                            x-kubernetes-validations:
+                            - message: write memory with a unit of Kubernetes, such
+                                as 512Mi or 2Gi; a number without a unit counts bytes,
+                                m means thousandths, and MB and GB do not exist
+                              rule: '!(''memory'' in self) || (isQuantity(string(self[''memory'']))
+                                && (quantity(string(self[''memory''])).compareTo(quantity(''1Mi''))
+                                >= 0 || quantity(string(self[''memory''])).compareTo(quantity(''0''))
+                                == 0))'
                           requests:
                             additionalProperties:
                               anyOf:
@@ -239,6 +251,14 @@ spec:
                               pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                               x-kubernetes-int-or-string: true
                             type: object
+                            x-kubernetes-validations:
+                            - message: write memory with a unit of Kubernetes, such
+                                as 512Mi or 2Gi; a number without a unit counts bytes,
+                                m means thousandths, and MB and GB do not exist
+                              rule: '!(''memory'' in self) || (isQuantity(string(self[''memory'']))
+                                && (quantity(string(self[''memory''])).compareTo(quantity(''1Mi''))
+                                >= 0 || quantity(string(self[''memory''])).compareTo(quantity(''0''))
+                                == 0))'
                         type: object
                       workVolume:
                         description: 'A temporary volume for the Job''s files. It
@@ -252,8 +272,16 @@ spec:
                             - type: string
                             description: Size of the volume, such as 20Gi.
                             minimum: 1.0
-                            pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                            pattern: ^[0-9]{1,15}(\.[0-9]{1,3})? ?([A-DF-Za-df-z][A-Za-z]{0,4})?$
                             x-kubernetes-int-or-string: true
+                            x-kubernetes-validations:
+                            - message: write a size between 1Mi and 1Pi with a unit
+                                of Kubernetes, such as 512Mi or 8Gi; a number without
+                                a unit counts bytes, m means thousandths, and MB and
+                                GB do not exist
+                              rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Mi'))
+                                >= 0 && quantity(string(self)).compareTo(quantity('1Pi'))
+                                <= 0
                           storageClassName:
                             description: 'StorageClass of the volume. Default: the
                               default StorageClass.'
@@ -702,6 +730,14 @@ spec:
                               pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                               x-kubernetes-int-or-string: true
                             type: object
+                            x-kubernetes-validations:
+                            - message: write memory with a unit of Kubernetes, such
+                                as 512Mi or 2Gi; a number without a unit counts bytes,
+                                m means thousandths, and MB and GB do not exist
+                              rule: '!(''memory'' in self) || (isQuantity(string(self[''memory'']))
+                                && (quantity(string(self[''memory''])).compareTo(quantity(''1Mi''))
+                                >= 0 || quantity(string(self[''memory''])).compareTo(quantity(''0''))
+                                == 0))'
                           requests:
                             additionalProperties:
                               anyOf:
@@ -710,6 +746,14 @@ spec:
                               pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                               x-kubernetes-int-or-string: true
                             type: object
+                            x-kubernetes-validations:
+                            - message: write memory with a unit of Kubernetes, such
+                                as 512Mi or 2Gi; a number without a unit counts bytes,
+                                m means thousandths, and MB and GB do not exist
+                              rule: '!(''memory'' in self) || (isQuantity(string(self[''memory'']))
+                                && (quantity(string(self[''memory''])).compareTo(quantity(''1Mi''))
+                                >= 0 || quantity(string(self[''memory''])).compareTo(quantity(''0''))
+                                == 0))'
                         type: object
                       workVolume:
                         description: 'A temporary volume for the Job''s files. It
@@ -723,8 +767,16 @@ spec:
                             - type: string
                             description: Size of the volume, such as 20Gi.
                             minimum: 1.0
-                            pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                            pattern: ^[0-9]{1,15}(\.[0-9]{1,3})? ?([A-DF-Za-df-z][A-Za-z]{0,4})?$
                             x-kubernetes-int-or-string: true
+                            x-kubernetes-validations:
+                            - message: write a size between 1Mi and 1Pi with a unit
+                                of Kubernetes, such as 512Mi or 8Gi; a number without
+                                a unit counts bytes, m means thousandths, and MB and
+                                GB do not exist
+                              rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Mi'))
+                                >= 0 && quantity(string(self)).compareTo(quantity('1Pi'))
+                                <= 0
                           storageClassName:
                             description: 'StorageClass of the volume. Default: the
                               default StorageClass.'

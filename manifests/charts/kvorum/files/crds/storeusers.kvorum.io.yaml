@@ -310,6 +310,24 @@ spec:
               username:
                 description: Name of the user in the store.
                 type: string
+              warnings:
+                description: Values in the spec that apply, but usually are a mistake.
+                items:
+                  properties:
+                    message:
+                      description: What is wrong, and what to do.
+                      type: string
+                    reason:
+                      description: The cause in one word.
+                      type: string
+                  required:
+                  - message
+                  - reason
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - reason
+                x-kubernetes-list-type: map
             type: object
         required:
         - spec

@@ -4,6 +4,9 @@
 #   valid     values that work
 #   wrong     values that the API server admits, but that cannot work; or why there is none
 #   invalid   values that the schema must reject
+#   smallest  why a number, duration or size needs no lower bound in the schema, or which warning
+#             takes its place
+#   largest   the same for the upper bound
 #   like      another key, whose entry counts
 #   from      other fields of the enclosing object, before and during the edit
 #   with      the same, only during the edit
@@ -24,10 +27,10 @@ StoreUser: {spec: {clusterRef: {name: demo}, permissions: [{prefix: /app/}]}}
 labels: {valid: [{team: a}], wrong: [{forbidden: by-policy}]}
 annotations: {valid: [{team: a}], wrong: [{forbidden: by-policy}]}
 clusterRef.name: {valid: [demo], wrong: [missing]}
-ttlSecondsAfterFinished: {valid: [0], wrong: only a finished object is deleted}
+ttlSecondsAfterFinished: {valid: [0], wrong: only a finished object is deleted, largest: without it the object stays for ever}
 storageClassName: {valid: [fast], wrong: [missing]}
-resources.limits: {valid: [{memory: 2Gi}], wrong: [{memory: 1Mi}]}
-resources.requests: {valid: [{cpu: '1'}], wrong: [{cpu: '1000'}]}
+resources.limits: {valid: [{memory: 2Gi}], wrong: [{memory: 1Mi}], largest: a limit reserves nothing}
+resources.requests: {valid: [{cpu: '1'}], wrong: [{cpu: '1000'}], largest: the Pod is reported as Unschedulable}
 resources.claims: {with: {claims: [{name: missing}]}}
 resources.claims.name: {valid: [], wrong: [missing]}
 resources.claims.request: {valid: [], wrong: [missing]}
@@ -48,6 +51,7 @@ podTemplate.spec:
 bootstrap.restore.job.resources.limits:
   valid: [{memory: 2Gi}, {memory: 1Mi}]
   wrong: a limit is raised to a member's request
+  largest: a limit reserves nothing
 StoreCluster.job.resources.limits: {like: bootstrap.restore.job.resources.limits}
 recoverQuorum.job.resources.limits: {like: bootstrap.restore.job.resources.limits}
 bootstrap.restore.job.podTemplate.spec:
@@ -82,7 +86,7 @@ StoreOperation.restore.job.podTemplate.spec:
 job.activeDeadlineSeconds: {valid: [3600], wrong: [1]}
 job.image: {valid: ['tools:1'], wrong: ['missing:1']}
 job.workVolume: {with: {workVolume: {size: 8Gi}}}
-job.workVolume.size: {valid: [16Gi], wrong: [1Ki]}
+job.workVolume.size: {valid: [16Gi], wrong: [1Mi]}
 
 s3.bucket: {valid: [other], wrong: [missing]}
 s3.caSecretRef.name: &name {valid: [given], wrong: [missing]}
@@ -101,7 +105,7 @@ volume: {with: {s3: null, volume: {claimName: given}}}
 volume.claimName: *name
 volume.subPath: *name
 
-restore.at.revision: {valid: [42], wrong: [9999]}
+restore.at.revision: {valid: [42], wrong: [9999], largest: the restore fails with OutOfRange}
 restore.at.time: {valid: ['2026-01-01T00:00:00Z'], wrong: ['9999-01-01T00:00:00Z']}
 restore.backupRef: {with: {destination: null}}
 restore.backupRef.name: *name
@@ -122,7 +126,12 @@ auth.rootPasswordSecretRef.key: *password
 auth.tenants: {from: {tenants: [{namespace: a, prefix: /a/}, {namespace: b, prefix: /b/}]}}
 auth.tenants.namespace: {valid: [c], wrong: [b]}
 auth.tenants.prefix: {valid: [/c/], wrong: [/b/a/, /, /b/]}
-auth.tenants.quotaBytes: {valid: [1Gi, 1], wrong: a quota that is used up is meant to reject writes}
+auth.tenants.quotaBytes:
+  valid: [1Gi, 1Ki]
+  wrong: a quota that is used up is meant to reject writes
+  invalid: [100, '100', 100m]
+  smallest: with a unit any quota may be meant
+  largest: the warning IgnoredField
 
 bootstrap:
   valid: [{restore: {destination: {s3: {bucket: safe}}}}]
@@ -144,20 +153,24 @@ restore.file: *name
 StoreCluster.job: {from: {bootstrap: {restore: {destination: {s3: {bucket: safe}}}}}}
 
 autoCompaction.mode: {when: {Revision: {revisions: 1000}}}
-autoCompaction.retention: {valid: [1s, 99999h], wrong: any history may be meant}
-autoCompaction.revisions: {with: {mode: Revision}, valid: [1], wrong: any history may be meant}
-config.electionTimeout: {valid: [500ms, 50s], wrong: the API server compares it with heartbeatInterval}
-config.heartbeatInterval: {valid: [1ms], wrong: the API server compares it with electionTimeout}
+autoCompaction.retention: {valid: [1s, 99999h], wrong: any history may be meant, largest: LowSpace reports too much history}
+autoCompaction.revisions: {with: {mode: Revision}, valid: [1], wrong: any history may be meant, largest: LowSpace reports too much history}
+config.electionTimeout: {valid: [500ms, 50s], wrong: the API server compares it with heartbeatInterval, smallest: the warning ShortTimeout}
+config.heartbeatInterval: {valid: [1ms], wrong: the API server compares it with electionTimeout, largest: a fifth of electionTimeout}
 config.maxFeatureLevel: {valid: [1, 1000], wrong: it lowers no level}
-config.maxRequestBytes: {valid: [10000000], wrong: [9999999999], invalid: [10]}
-config.maxTxnOps: {valid: [1, 1000], wrong: any limit may be meant}
-config.quotaBackendBytes: {valid: [1Gi], wrong: [1Ki]}
+config.maxRequestBytes: {valid: [10000000], wrong: [9999999999], invalid: [10], largest: the warning IgnoredField}
+config.maxTxnOps: {valid: [1, 1000], wrong: any limit may be meant, largest: maxRequestBytes bounds a transaction}
+config.quotaBackendBytes: {valid: [1Gi], wrong: [1Mi]}
 dataLossAcknowledgedFor: {valid: [c1, '9999'], wrong: another ID acknowledges nothing}
 engine: {when: {Etcd: {version: v3.6.5, image: {repository: etcd}}}}
 
 failurePolicy.crashLoopRestarts: {valid: [1, 100], wrong: any limit may be meant}
-failurePolicy.minTimeBetweenReplacements: &time {valid: [0s, 99999h], wrong: any time may be meant}
-failurePolicy.replaceAfter: *time
+failurePolicy.minTimeBetweenReplacements: &time
+  valid: [0s, 99999h]
+  wrong: any time may be meant
+  smallest: 0s means not to wait
+  largest: the status says when the wait ends
+failurePolicy.replaceAfter: {valid: [1s, 99999h], wrong: any time may be meant, largest: the status says when the wait ends}
 failurePolicy.replaceAfterDrain: *time
 
 image.command: {valid: [[node]], wrong: [[missing]]}
@@ -187,7 +200,7 @@ service.name: {valid: [etcd], wrong: [taken]}
 
 storage.size:
   valid: [16Gi, 4Gi]
-  wrong: [1Ki, 100Ti]
+  wrong: [1Mi, 100Ti]
   stays: {100Ti: {claims: a claim keeps asking for an expansion that was never granted}}
 storage.storageClassName:
   valid: [fast]
@@ -227,7 +240,7 @@ StoreOperation.type:
 cutOver: {from: *cutOver}
 cutOver.accept: {valid: [[SplitBrain]], wrong: a person has accepted the risk}
 cutOver.fence: {wrong: [None]}
-cutOver.maxPause: {valid: [8s], wrong: [1ms]}
+cutOver.maxPause: {valid: [8s], wrong: [1ms], largest: it only limits a pause that ends by itself}
 cutOver.serviceRef: &source {with: {serviceRef: {name: given}, statefulSetRef: {name: given}}}
 cutOver.serviceRef.name: *name
 cutOver.statefulSetRef: *source
@@ -246,10 +259,10 @@ restore.reimport: {when: {'true': {destination: null}}, wrong: [true]}
 # ---- StoreBackupSchedule
 
 schedule: {valid: ['*/30 * * * *'], wrong: ['99 * * * *', '0 0 31 2 *']}
-deltas.interval: {valid: [1m, 99999h], wrong: any time may be meant}
-deltas.maxHeldHistory: {valid: [1, 2Gi], wrong: a full backup takes the place of a delta that lacks history}
+deltas.interval: {valid: [1m, 24h], wrong: any time may be meant}
+deltas.maxHeldHistory: {valid: [1Mi, 2Gi], wrong: a full backup takes the place of a delta that lacks history}
 retention.keepLast: &count {valid: [1, 10000], wrong: any number may be meant}
-retention.maxAge: {valid: [1m, 720h], wrong: any time may be meant}
+retention.maxAge: {valid: [1m, 720h], wrong: any time may be meant, largest: DestinationFull reports too many backups}
 supersede: {with: {supersede: {timelines: [a1-1/3/4], by: b2-1}}}
 supersede.timelines: {valid: [[c3-1/3/4]], invalid: [[c3-1]], wrong: an unknown timeline gives nothing up}
 supersede.by: {valid: [c3-1], invalid: [missing], wrong: with another timeline the field has no effect}

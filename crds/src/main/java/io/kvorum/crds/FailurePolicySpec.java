@@ -6,6 +6,7 @@ import io.fabric8.generator.annotation.Max;
 import io.fabric8.generator.annotation.Min;
 import io.fabric8.generator.annotation.Pattern;
 import io.fabric8.generator.annotation.Size;
+import io.fabric8.generator.annotation.ValidationRule;
 
 /// `spec.failurePolicy`: when the operator replaces a failed member.
 @ApiType
@@ -17,6 +18,9 @@ public record FailurePolicySpec(
     @Default("2m")
         @Pattern(Api.DURATION)
         @Size(max = 28)
+        @ValidationRule(
+            value = "self >= duration('1s')",
+            message = "must be at least 1s; to turn replacements off, set mode to Manual")
         @JsonPropertyDescription(
             "How long a member must be down before the operator replaces it. A member whose data is lost or damaged does not wait.")
         String replaceAfter,

@@ -68,6 +68,20 @@ public enum Reason implements ApiName {
   RESTORED_WITH_WARNING,
   UNDECLARED_USERS,
   THROTTLED,
+  MEMORY_LOWERED,
+
+  // Warnings of values in a spec that usually are a mistake.
+  EVEN_REPLICAS,
+  SMALL_QUOTA,
+  SMALL_VOLUME,
+  LOW_MEMORY,
+  SHORT_TIMEOUT,
+  SHORT_WINDOW,
+  SHORT_RETENTION,
+  UNPROTECTED,
+  UNUSUAL_PERMISSIONS,
+  UNUSUAL_SCHEDULE,
+  IGNORED_FIELD,
 
   // A standby.
   CATCHING_UP,

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import io.fabric8.generator.annotation.Default;
 import io.fabric8.generator.annotation.Pattern;
 import io.fabric8.generator.annotation.Size;
+import io.fabric8.generator.annotation.ValidationRule;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -13,6 +14,11 @@ import org.jspecify.annotations.Nullable;
 
 /// `spec.service`: the Service that clients connect to.
 @ApiType
+@ValidationRule(
+    value =
+        "self.type == 'LoadBalancer' || !has(self.loadBalancerSourceRanges) || self.loadBalancerSourceRanges.size() == 0",
+    message =
+        "loadBalancerSourceRanges restricts only the type LoadBalancer; for other types, remove it and use a NetworkPolicy")
 public record ServiceSpec(
     @Size(max = 63)
         @Pattern("^[a-z]([-a-z0-9]*[a-z0-9])?$")

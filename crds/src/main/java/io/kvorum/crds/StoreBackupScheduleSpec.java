@@ -111,6 +111,9 @@ public record StoreBackupScheduleSpec(
           @Pattern(Api.DURATION)
           @Size(max = 28)
           @ValidationRule(value = "self >= duration('10s')", message = "must be at least 10s")
+          @ValidationRule(
+              value = "self <= duration('24h')",
+              message = "must be at most 24h; to make only full backups, set mode to Disabled")
           @JsonPropertyDescription(
               "Time between deltas. While the revision does not change, it is at least an hour.")
           String interval,

@@ -17,6 +17,8 @@ public record StoreBackupScheduleStatus(
     @JsonPropertyDescription(
             "Ready, Reconciling, Stalled, Verified and Continuous. Waiting is present during a problem that may end by itself, and Stalled follows after ten minutes.")
         @Nullable List<Condition> conditions,
+    @JsonPropertyDescription("Values in the spec that apply, but usually are a mistake.")
+        @Nullable List<Finding> warnings,
     @JsonPropertyDescription("ID of the cluster that the other fields describe, in hexadecimal.")
         @Nullable String clusterID,
     @JsonPropertyDescription("The newest full backup or delta.") @Nullable Point lastBackup,

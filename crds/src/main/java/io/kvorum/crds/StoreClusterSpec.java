@@ -31,11 +31,12 @@ import org.jspecify.annotations.Nullable;
     message = "this looks like an image of etcd; set engine to Etcd")
 @ValidationRule(
     value =
-        "!has(self.config.quotaBackendBytes) || quantity(string(self.config.quotaBackendBytes)).isLessThan(quantity(string(self.storage.size)))",
+        "!has(self.config.quotaBackendBytes) || !isQuantity(string(self.config.quotaBackendBytes)) || !isQuantity(string(self.storage.size)) || quantity(string(self.config.quotaBackendBytes)).isLessThan(quantity(string(self.storage.size)))",
     message =
         "config.quotaBackendBytes must be less than storage.size; remove it to get a quota that follows the size")
 @ValidationRule(
-    value = "self.engine != 'Etcd' || self.tls.client.clientAuth != 'Optional'",
+    value =
+        "self.engine != 'Etcd' || !has(self.tls.client.clientAuth) || self.tls.client.clientAuth != 'Optional'",
     message = "upstream etcd has no optional client certificates; choose Required or None")
 @ValidationRule(
     value =

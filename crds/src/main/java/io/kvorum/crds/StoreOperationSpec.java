@@ -190,6 +190,9 @@ public record StoreOperationSpec(
       @Default("10s")
           @Pattern(Api.DURATION)
           @Size(max = 28)
+          @ValidationRule(
+              value = "self > duration('0s')",
+              message = "must be more than 0s, or every cut-over is rolled back; the default is 10s")
           @JsonPropertyDescription(
               "The cut-over is rolled back if the standby is not open this long after the fence.")
           String maxPause,

@@ -76,8 +76,8 @@ public record TlsSpec(
           @Nullable IssuerRef issuerRef)
       implements Issuance {}
 
-  /// `spec.tls.client`. The API server gives `source` no default, because its rules see an object
-  /// only with the defaults. They could not tell a missing source from `None`.
+  /// `spec.tls.client`. The API server gives `source` and `clientAuth` no default, because its
+  /// rules see an object only with the defaults. They could not tell what a manifest leaves out.
   @ApiType
   @ValidationRule(
       value = "(has(self.source) && self.source == 'Secret') == has(self.secretRef)",
@@ -99,9 +99,13 @@ public record TlsSpec(
           "this edit removes tls.client.source, which would turn off TLS for clients; keep tls.client as it is, or set tls.client.source to None to turn TLS off")
   @ValidationRule(
       value =
-          "has(self.clientCASecretRef) || !has(oldSelf.clientCASecretRef) || self.clientAuth == 'None' || !has(self.source) || self.source in ['Operator', 'None']",
+          "has(self.clientCASecretRef) || !has(oldSelf.clientCASecretRef) || (has(self.clientAuth) && self.clientAuth == 'None') || !has(self.source) || self.source in ['Operator', 'None']",
       message =
           "this edit removes clientCASecretRef, which would admit every client with a certificate from the CA of the members; keep the field, or to admit those clients, set it to the Secret that has the certificate of the members")
+  @ValidationRule(
+      value = "has(self.source) || !(has(self.clientAuth) || has(self.applicationSecretMetadata))",
+      message =
+          "clientAuth and applicationSecretMetadata do not turn TLS on; add source: Operator to encrypt the traffic of clients, or remove them")
   public record Client(
       @JsonPropertyDescription(
               "Where certificates come from. Operator: the operator issues and renews them with its own CA. CertManager: cert-manager issues them, using issuerRef. Secret: you provide them in secretRef. None: traffic is not encrypted. Default: None. Once TLS is on, the field cannot be removed: only an explicit None turns it off.")
@@ -112,9 +116,8 @@ public record TlsSpec(
       @JsonPropertyDescription(
               "The cert-manager issuer. It must provide ca.crt. It is required when source is CertManager.")
           @Nullable IssuerRef issuerRef,
-      @Default("Required")
-          @JsonPropertyDescription(
-              "Whether clients must present a certificate, may, or are not asked for one. It has no effect when source is None.")
+      @JsonPropertyDescription(
+              "Whether clients must present a certificate, may, or are not asked for one. It has no effect when source is None. Default: Required.")
           ClientAuth clientAuth,
       @JsonPropertyDescription(
               "Secret whose key ca.crt holds the CAs of clients. Members then admit no client of their own CA. It needs the engine Kvorum and peer TLS. Default: the ca.crt of the source.")
@@ -155,6 +158,7 @@ public record TlsSpec(
 
     public Client {
       source = Objects.requireNonNullElse(source, Source.NONE);
+      clientAuth = Objects.requireNonNullElse(clientAuth, ClientAuth.REQUIRED);
     }
   }
 

@@ -10,6 +10,8 @@ import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceDefinition
 import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceDefinitionVersion;
 import io.fabric8.kubernetes.api.model.apiextensions.v1.JSONSchemaProps;
 import io.fabric8.kubernetes.api.model.apiextensions.v1.SelectableField;
+import io.fabric8.kubernetes.api.model.apiextensions.v1.ValidationRule;
+import io.fabric8.kubernetes.api.model.apiextensions.v1.ValidationRuleBuilder;
 import java.lang.reflect.AnnotatedParameterizedType;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
@@ -27,6 +29,27 @@ final class SchemaConventions {
   /// A positive quantity without an exponent.
   private static final String QUANTITY = "^([1-9][0-9]{0,14}(\\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$";
 
+  /// A size with a unit, or at least a million bytes.
+  private static final String SIZE =
+      "^([1-9][0-9]{0,14}(\\.[0-9]{1,3})?([KMGTP]i|[kMGTP])|[1-9][0-9]{6,14})$";
+
+  /// A number without an exponent. It admits wrong units such as `GB`, so that [#SIZE_RULE] can say
+  /// what to write. A rule cannot match a pattern itself, because that would cost too much.
+  private static final String SIZE_WITH_ANY_UNIT =
+      "^[0-9]{1,15}(\\.[0-9]{1,3})? ?([A-DF-Za-df-z][A-Za-z]{0,4})?$";
+
+  /// Each quantity of ours is a size, and one below 1Mi has lost its unit.
+  private static final ValidationRule SIZE_RULE =
+      rule(
+          "isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('1Mi')) >= 0 && quantity(string(self)).compareTo(quantity('1Pi')) <= 0",
+          "write a size between 1Mi and 1Pi with a unit of Kubernetes, such as 512Mi or 8Gi; a number without a unit counts bytes, m means thousandths, and MB and GB do not exist");
+
+  /// Kubernetes takes `512m` for half a byte.
+  private static final ValidationRule MEMORY_RULE =
+      rule(
+          "!('memory' in self) || (isQuantity(string(self['memory'])) && (quantity(string(self['memory'])).compareTo(quantity('1Mi')) >= 0 || quantity(string(self['memory'])).compareTo(quantity('0')) == 0))",
+          "write memory with a unit of Kubernetes, such as 512Mi or 2Gi; a number without a unit counts bytes, m means thousandths, and MB and GB do not exist");
+
   /// A quantity of CPU or memory.
   private static final String RESOURCE =
       "^([0-9]{1,19}|[0-9]{0,19}\\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$";
@@ -43,10 +66,15 @@ final class SchemaConventions {
 
   private SchemaConventions() {}
 
+  private static ValidationRule rule(String rule, String message) {
+    return new ValidationRuleBuilder().withRule(rule).withMessage(message).build();
+  }
+
   static void apply(
       CustomResourceDefinition crd, CustomResourceDefinitionVersion version, Type[] parts) {
     JSONSchemaProps schema = version.getSchema().getOpenAPIV3Schema();
     complete("spec", Objects.requireNonNull(schema.getProperties().get("spec")), parts[0]);
+    requireUnits("spec", Objects.requireNonNull(schema.getProperties().get("spec")), false);
     if (Objects.requireNonNull(schema.getProperties().get("spec"))
         .getProperties()
         .containsKey("clusterRef")) {
@@ -110,6 +138,24 @@ final class SchemaConventions {
               all.set(key, inner.getDefault());
             }
           });
+    }
+  }
+
+  /// Rejects the sizes in a spec that have lost their unit. In a list only a pattern can, because
+  /// Kubernetes 1.30 estimates the cost of a rule for a quantity of 3 MB in each item.
+  private static void requireUnits(String name, JSONSchemaProps field, boolean isInList) {
+    field.getProperties().forEach((key, inner) -> requireUnits(key, inner, isInList));
+    if (field.getItems() != null) {
+      requireUnits("", field.getItems().getSchema(), true);
+    }
+    if (name.equals("limits") || name.equals("requests")) {
+      field.setXKubernetesValidations(List.of(MEMORY_RULE));
+    } else if (QUANTITY.equals(field.getPattern()) && isInList) {
+      field.setPattern(SIZE);
+      field.setMinimum(1e6);
+    } else if (QUANTITY.equals(field.getPattern())) {
+      field.setPattern(SIZE_WITH_ANY_UNIT);
+      field.setXKubernetesValidations(List.of(SIZE_RULE));
     }
   }
 

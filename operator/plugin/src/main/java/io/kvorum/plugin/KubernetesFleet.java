@@ -92,13 +92,15 @@ final class KubernetesFleet implements Fleet {
           .map(MemberStatus::nodeName)
           .filter(Objects::nonNull)
           .forEach(node -> placed.put(node, zones.computeIfAbsent(node, this::zone)));
+      List<StoreBackupSchedule> schedules = api.visibleSchedules(cluster);
       return new Described(
           StatusView.of(cluster, OperationMapper.requests(api.visibleOperations(cluster)))
+              .withWarningsOf(schedules, api.visibleUsers(cluster))
               .asOf(cluster, Instant.now()),
           cluster,
           placed,
           ifAllowed(() -> events(cluster)).orElse(List.of()),
-          api.visibleSchedules(cluster),
+          schedules,
           ifAllowed(() -> api.backups(cluster)).orElse(List.of()));
     });
   }

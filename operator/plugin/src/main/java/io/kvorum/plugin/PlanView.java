@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kvorum.crds.Action;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.operator.cluster.status.SpecWarnings;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.ObservedMember;
@@ -88,7 +89,12 @@ public record PlanView(
                 .orElse(null)
             : null,
         live == null ? List.of() : Lockouts.of(live, edited),
-        notes);
+        Stream.concat(warnings(edited), notes.stream()).toList());
+  }
+
+  private static Stream<String> warnings(StoreCluster edited) {
+    return SpecWarnings.of(ClusterSettings.of(edited, PodPolicy.DEFAULT)).stream()
+        .map(warning -> "This spec gets the warning " + StatusView.line(warning) + ".");
   }
 
   private static Row row(StoreCluster cluster, ObservedState observed, Forecast.Entry entry) {

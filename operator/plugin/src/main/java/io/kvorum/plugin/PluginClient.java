@@ -14,6 +14,7 @@ import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreOperation;
+import io.kvorum.crds.StoreUser;
 import io.kvorum.operator.kubernetes.ApiRejection;
 import io.kvorum.operator.kubernetes.KubernetesClients;
 import io.kvorum.operator.kubernetes.OperatorVersion;
@@ -25,6 +26,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -172,10 +174,27 @@ final class PluginClient implements AutoCloseable {
     return referring(StoreBackup.class, cluster, each -> each.getSpec().clusterRef());
   }
 
-  /// The schedules, or none if the caller may not read them or their CRD is not installed.
   List<StoreBackupSchedule> visibleSchedules(StoreCluster cluster) {
+    return visible(() -> schedules(cluster));
+  }
+
+  /// The users in the cluster's own namespace.
+  List<StoreUser> visibleUsers(StoreCluster cluster) {
+    String own = cluster.getMetadata().getNamespace();
+    return visible(() ->
+        referring(
+            StoreUser.class,
+            cluster,
+            user ->
+                user.clusterNamespace().equals(own)
+                    ? new ObjectRef(user.getSpec().clusterRef().name())
+                    : null));
+  }
+
+  /// The objects, or none if the caller may not read them or their CRD is not installed.
+  private static <T> List<T> visible(Supplier<List<T>> objects) {
     try {
-      return schedules(cluster);
+      return objects.get();
     } catch (KubernetesClientException e) {
       if (e.getCode() == HttpURLConnection.HTTP_FORBIDDEN
           || e.getCode() == HttpURLConnection.HTTP_NOT_FOUND) {

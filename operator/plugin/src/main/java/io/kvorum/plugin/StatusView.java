@@ -1,6 +1,7 @@
 package io.kvorum.plugin;
 
 import io.fabric8.kubernetes.api.model.Condition;
+import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
@@ -8,8 +9,10 @@ import io.kvorum.crds.Health;
 import io.kvorum.crds.MemberStatus;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreBackupSchedule;
+import io.kvorum.crds.StoreBackupScheduleStatus;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.crds.StoreUser;
 import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.model.OperationRequest;
@@ -20,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +44,19 @@ public record StatusView(
   static final String OPERATOR_LABELS =
       "app.kubernetes.io/name=kvorum,app.kubernetes.io/component=operator";
 
+  private static final String NOTHING_TO_DO = "nothing to do";
+  private static final String READ_WARNINGS = "read the warnings";
+
+  /// Why a schedule may be unready although nothing is wrong with it.
+  private static final Set<Reason> PASSING =
+      Set.of(
+          Reason.FIRST_BACKUP,
+          Reason.FORMING,
+          Reason.HIBERNATED,
+          Reason.NO_QUORUM,
+          Reason.CLUSTER_NOT_FOUND,
+          Reason.UNSCHEDULABLE);
+
   public static StatusView of(StoreCluster cluster, List<OperationRequest> operations) {
     StoreClusterStatus status =
         Objects.requireNonNullElse(cluster.getStatus(), StoreClusterStatus.EMPTY);
@@ -58,6 +75,49 @@ public record StatusView(
     List<String> lines =
         Stream.concat(details.stream(), schedules.stream().map(BackupCommand::line)).toList();
     return new StatusView(namespace, name, health, summary, next, lines, members);
+  }
+
+  /// A copy with the warnings of the cluster's schedules and users. While there are any, or backups
+  /// fail, it does not say that there is nothing to do.
+  StatusView withWarningsOf(List<StoreBackupSchedule> schedules, List<StoreUser> users) {
+    var lines = new ArrayList<>(details);
+    String advice = next;
+    for (StoreBackupSchedule schedule : schedules) {
+      StoreBackupScheduleStatus status = schedule.getStatus();
+      if (status != null) {
+        lines.addAll(lines(schedule, status.warnings()));
+        if (fails(status) && Set.of(NOTHING_TO_DO, READ_WARNINGS).contains(advice)) {
+          advice = "fix the backups of StoreBackupSchedule " + PluginClient.name(schedule);
+        }
+      }
+    }
+    users.stream()
+        .filter(user -> user.getStatus() != null)
+        .forEach(user -> lines.addAll(lines(user, user.getStatus().warnings())));
+    if (advice.equals(NOTHING_TO_DO) && lines.size() > details.size()) {
+      advice = READ_WARNINGS;
+    }
+    return new StatusView(namespace, name, health, summary, advice, List.copyOf(lines), members);
+  }
+
+  private static boolean fails(StoreBackupScheduleStatus status) {
+    return ConditionList.holds(status.conditions(), ConditionType.STALLED)
+        || ifFalse(status.conditions(), ConditionType.READY)
+            .filter(why -> !PASSING.contains(why.reason()))
+            .isPresent();
+  }
+
+  private static List<String> lines(HasMetadata object, @Nullable List<Finding> warnings) {
+    return Stream.ofNullable(warnings)
+        .flatMap(List::stream)
+        .map(warning ->
+            "%s: in %s %s, %s"
+                .formatted(
+                    warning.reason().text(),
+                    object.getKind(),
+                    PluginClient.name(object),
+                    warning.message()))
+        .toList();
   }
 
   /// A copy that does not trust the status if the operator has been down for longer than a restart.
@@ -130,7 +190,7 @@ public record StatusView(
     return switch (status.health()) {
       case HEALTHY ->
           status.standby() == null
-              ? "nothing to do"
+              ? (status.warnings() == null ? NOTHING_TO_DO : READ_WARNINGS)
               : "it is a standby at revision %d, %d behind; a StoreOperation of type CutOver opens it"
                   .formatted(status.standby().revision(), status.standby().lagRevisions());
       case PROGRESSING -> nextWhileWaiting(status).orElse("wait for the operator to finish");

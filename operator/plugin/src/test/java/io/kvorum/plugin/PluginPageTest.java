@@ -111,6 +111,7 @@ final class PluginPageTest {
       cluster = cluster(spec);
       settings = ClusterSettings.of(cluster, PodPolicy.DEFAULT);
       world.desired = settings.desired();
+      world.provideVolumesOf(world.desired.volumeBytes());
       ForecastTest.carryOut(world);
       after(10);
     }
@@ -119,7 +120,7 @@ final class PluginPageTest {
       return Serialization.unmarshal(
           """
           metadata: {name: demo, namespace: default, generation: 1}
-          spec: {%s, storage: {size: "100"}}
+          spec: {%s}
           """
               .formatted(spec),
           StoreCluster.class);
@@ -158,6 +159,7 @@ final class PluginPageTest {
                   member.answers() ? settings.spec().version() : null,
                   0,
                   0,
+                  Long.MAX_VALUE,
                   member.answers() ? 50_000_000 : 0,
                   null,
                   false,

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.Health;
+import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreUser;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -42,6 +44,43 @@ final class StatusViewTest {
     assertThat(
             PlanCommand.noteOnObstacle(waiting("Degraded", "CannotStart", "Forming").getStatus()))
         .contains("The cluster is currently waiting: m");
+  }
+
+  @Test
+  void healthyCluster_hasSomethingToDo_whileBackupsFail() {
+    String ready = "conditions: [{type: Ready, status: 'False', reason: %s, message: m}]";
+
+    assertThat(healthy("", ready.formatted("AccessDenied"), "").next())
+        .isEqualTo("fix the backups of StoreBackupSchedule daily");
+    assertThat(healthy("", ready.formatted("FirstBackup"), "").next()).isEqualTo("nothing to do");
+  }
+
+  @Test
+  void warnings_ofTheClusterItsSchedulesAndItsUsers_areShown() {
+    String warning = "warnings: [{reason: IgnoredField, message: m}]";
+
+    assertThat(
+            List.of(healthy(warning, "", ""), healthy("", warning, ""), healthy("", "", warning)))
+        .allMatch(view -> view.next().equals("read the warnings"))
+        .flatMap(StatusView::details)
+        .containsExactly(
+            "IgnoredField: m",
+            "IgnoredField: in StoreBackupSchedule daily, m",
+            "IgnoredField: in StoreUser app, m");
+  }
+
+  /// The view of a healthy cluster with a schedule and a user, given the fields of their statuses.
+  private static StatusView healthy(String cluster, String schedule, String user) {
+    String object = "metadata: {name: %s, namespace: default}\nspec: {}\nstatus: {%s}";
+    return StatusView.of(
+            Serialization.unmarshal(
+                object.formatted("demo", "health: Healthy, " + cluster), StoreCluster.class),
+            List.of())
+        .withWarningsOf(
+            List.of(
+                Serialization.unmarshal(
+                    object.formatted("daily", schedule), StoreBackupSchedule.class)),
+            List.of(Serialization.unmarshal(object.formatted("app", user), StoreUser.class)));
   }
 
   private static String next(String health, String waitsFor) {

@@ -193,6 +193,11 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
         status.equals(before) ? schedule : client.resource(schedule).updateStatus();
     metrics.reconciled(ResourceID.fromResource(schedule), settings, decision, status);
     tell(saved, before == null ? null : before.conditions(), status.conditions());
+    List<Finding> told =
+        Optional.ofNullable(before).map(StoreBackupScheduleStatus::warnings).orElse(List.of());
+    settings.warnings().stream()
+        .filter(warning -> !told.contains(warning))
+        .forEach(warning -> events.record(saved, true, warning.reason(), warning.message()));
     decision.delete().forEach(name -> backups(schedule).withName(name).delete());
     Optional<ObservedSchedule.Run> rejected =
         decision.create().flatMap(run -> create(saved, settings, run, inherited));

@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.kvorum.crds.BackupType;
 import io.kvorum.crds.DataPolicy;
 import io.kvorum.crds.Defaults;
+import io.kvorum.crds.Finding;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreBackupScheduleSpec;
 import io.kvorum.crds.StoreBackupSpec;
@@ -33,6 +34,9 @@ public final class ScheduleSettings {
   private final StoreBackupScheduleSpec spec;
   private final List<String> faults = new ArrayList<>();
   private final Map<BackupType, CronSchedule> crons = new EnumMap<>(BackupType.class);
+
+  /// Computed on first use, because it walks through the cron expressions.
+  private @Nullable List<Finding> warnings;
 
   public ScheduleSettings(StoreBackupSchedule schedule) {
     this.metadata = schedule.getMetadata();
@@ -74,6 +78,13 @@ public final class ScheduleSettings {
   /// What is wrong with the spec; empty if nothing is. The rest of the spec still applies.
   Optional<String> fault() {
     return faults.isEmpty() ? Optional.empty() : Optional.of(String.join("; ", faults));
+  }
+
+  public List<Finding> warnings() {
+    if (warnings == null) {
+      warnings = ScheduleWarnings.of(this);
+    }
+    return warnings;
   }
 
   /// The next time of a type's cron expression; empty if it has no valid one.

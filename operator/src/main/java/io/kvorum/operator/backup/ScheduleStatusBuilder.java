@@ -62,6 +62,7 @@ public final class ScheduleStatusBuilder {
     return new StoreBackupScheduleStatus(
         settings.generation(),
         conditions.list(),
+        settings.warnings().isEmpty() ? null : settings.warnings(),
         coverage.clusterId().isEmpty() ? null : coverage.clusterId(),
         coverage.newest() == null
             ? null

@@ -589,6 +589,7 @@ public final class Observer {
               reply == null
                   ? PodMapper.throttlingMillicores(pod, now)
                   : reply.throttlingMillicores(),
+              PodTemplate.memoryLimitBytes(pod.getSpec()),
               reply == null ? 0 : reply.space().databaseBytes(),
               unbound.or(() -> problem(pod, reply != null, now)).orElse(null),
               unbound.isPresent(),

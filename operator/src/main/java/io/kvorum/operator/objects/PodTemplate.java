@@ -161,6 +161,12 @@ public final class PodTemplate {
   }
 
   private static long fittingRequestBytes(PodSpec pod) {
+    return RequestLimit.ofContainer(memoryLimitBytes(pod)).replicatedBytes();
+  }
+
+  /// The memory limit of the member's container. It is [Long#MAX_VALUE] if there is none, and 0 if
+  /// it is not a quantity.
+  public static long memoryLimitBytes(PodSpec pod) {
     try {
       return pod.getContainers().stream()
           .filter(each -> CONTAINER.equals(each.getName()))
@@ -168,11 +174,10 @@ public final class PodTemplate {
           .map(Container::getResources)
           .map(ResourceRequirements::getLimits)
           .map(limits -> limits.get("memory"))
-          .map(memory -> RequestLimit.ofContainer(ClusterSettings.bytes(memory)).replicatedBytes())
-          .orElse(RequestLimit.MAX_BYTES);
+          .map(ClusterSettings::bytes)
+          .orElse(Long.MAX_VALUE);
     } catch (IllegalArgumentException | ArithmeticException _) {
-      // The limit is not a quantity.
-      return RequestLimit.MIN_BYTES;
+      return 0;
     }
   }
 

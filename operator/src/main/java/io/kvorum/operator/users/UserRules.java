@@ -119,7 +119,7 @@ public final class UserRules {
     return name.substring(0, name.indexOf('/'));
   }
 
-  private static boolean isOfTenant(StoreUser user) {
+  static boolean isOfTenant(StoreUser user) {
     return !user.clusterNamespace().equals(user.getMetadata().getNamespace());
   }
 

@@ -82,6 +82,7 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
         new StoreUserStatus(
             null,
             null,
+            null,
             usable.username(),
             user.secretName(),
             until == null ? null : previous,
@@ -112,10 +113,12 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
     } else {
       conditions.add(Obstacle.of(finding));
     }
+    List<Finding> warnings = UserWarnings.of(user);
     var status =
         new StoreUserStatus(
             generation,
             conditions.list(),
+            warnings.isEmpty() ? null : warnings,
             rest.username(),
             rest.secretName(),
             rest.previousUsernames(),

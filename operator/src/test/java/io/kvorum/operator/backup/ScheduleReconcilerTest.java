@@ -10,6 +10,7 @@ import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreCluster;
@@ -192,6 +193,16 @@ final class ScheduleReconcilerTest {
 
     assertThat(world.ready(schedule)).endsWith("; retention did not finish");
     assertThat(world.warnings()).anyMatch(each -> each.matches("Gap: .*8.gz is missing"));
+  }
+
+  @Test
+  void warningOfTheSpec_isInTheStatus_andGetsOneEvent() {
+    StoreBackupSchedule schedule = afterFirstBackup(UNVERIFIED + ", retention: {keepLast: 1}");
+    world.reconcile();
+
+    assertThat(schedule.getStatus().warnings())
+        .anyMatch(each -> each.reason() == Reason.SHORT_RETENTION);
+    assertThat(world.warnings()).filteredOn(each -> each.startsWith("ShortRetention")).hasSize(1);
   }
 
   @Test

@@ -175,6 +175,11 @@ public final class ClusterSimulation {
     desire(replicas, desired.peerScheme(), desired.templates(), desired.volumeBytes());
   }
 
+  /// Lets the StorageClass provide volumes of a real size.
+  public void provideVolumesOf(long bytes) {
+    kubernetes.largestVolume = bytes;
+  }
+
   public void grow(long bytes) {
     desire(desired.replicas(), desired.peerScheme(), desired.templates(), bytes);
   }

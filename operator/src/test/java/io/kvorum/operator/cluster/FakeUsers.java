@@ -792,7 +792,7 @@ public final class FakeUsers {
               ? null
               : Objects.requireNonNull(credentials.usable()).rotatedAt().plus(Duration.ofDays(1));
       user.setStatus(
-          new StoreUserStatus(null, null, username, null, previous, until, null, null, null));
+          new StoreUserStatus(null, null, null, username, null, previous, until, null, null, null));
     }
   }
 

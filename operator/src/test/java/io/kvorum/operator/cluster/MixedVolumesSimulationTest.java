@@ -3,6 +3,7 @@ package io.kvorum.operator.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.crds.Finding;
 import io.kvorum.crds.MemberPhase;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StorageSpec;
@@ -142,7 +143,7 @@ final class MixedVolumesSimulationTest {
 
     assertThat(kubernetes.clusterRecord.clusterId()).isNotNull();
     assertThat(inService()).containsExactly("demo-1");
-    assertThat(status().warnings()).isNull();
+    assertNoWarningOfVolumes();
   }
 
   @ParameterizedTest
@@ -175,7 +176,7 @@ final class MixedVolumesSimulationTest {
 
     assertThat(inService()).containsExactly("demo-1", "demo-2", "demo-3");
     assertThat(kubernetes.volumes).containsKey("demo-4");
-    assertThat(status().warnings()).isNull();
+    assertNoWarningOfVolumes();
   }
 
   @Test
@@ -211,6 +212,11 @@ final class MixedVolumesSimulationTest {
         .filter(pod -> pod.getValue().running && pod.getValue().role == PodState.Role.VOTER)
         .map(Map.Entry::getKey)
         .toList();
+  }
+
+  /// The simulated store is tiny.
+  private void assertNoWarningOfVolumes() {
+    assertThat(status().warnings()).map(Finding::reason).containsExactly(Reason.SMALL_QUOTA);
   }
 
   private StoreClusterStatus status() {

@@ -36,6 +36,7 @@ import io.kvorum.operator.model.CertificateState;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.Decision;
+import io.kvorum.operator.model.MemberDetails;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.ObservedState;
@@ -331,6 +332,17 @@ final class ObserverTest {
 
     assertThat(stall.reason().text()).isEqualTo(reason);
     assertThat(stall.message()).contains(words);
+  }
+
+  @Test
+  void memoryLimit_isThatOfThePod_notOfTheSpec() {
+    ClusterSettings settings = Demo.settings("");
+    cached.add(Demo.member(settings));
+    cached.add(Demo.pod(Demo.settings("resources: {limits: {memory: 300Mi}}")));
+
+    assertThat(view().details().values())
+        .map(MemberDetails::memoryLimitBytes)
+        .containsExactly(300L << 20);
   }
 
   @Test

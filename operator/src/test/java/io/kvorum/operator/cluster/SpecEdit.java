@@ -73,6 +73,7 @@ record SpecEdit(
     boolean immutable =
         inImmutable || rules.stream().anyMatch(rule -> rule.matches("self [=>]= oldSelf"));
     JsonNode entry = entry(path);
+    requireBounds(path, schema, entry);
     JsonNode fields = (schema.has("items") ? schema.path("items") : schema).path("properties");
     var values = new LinkedHashMap<JsonNode, Boolean>();
     schema.path("enum").forEach(value -> values.put(value, false));
@@ -100,6 +101,29 @@ record SpecEdit(
           immutable || rules.stream().anyMatch(rule -> rule.contains(unchanged)),
           edits);
     }
+  }
+
+  /// An amount is the likeliest value to be valid although nobody can mean it. The minimum of a
+  /// quantity does not count, because it applies only to numbers without a unit.
+  private static void requireBounds(List<String> path, JsonNode schema, JsonNode entry) {
+    boolean isNumber = Set.of("integer", "number").contains(schema.path("type").asText());
+    boolean isQuantity =
+        schema.has("x-kubernetes-int-or-string")
+            || schema.path("additionalProperties").has("x-kubernetes-int-or-string");
+    if (!isNumber && !isQuantity && !schema.path("format").asText().equals("duration")) {
+      return;
+    }
+    String rules = schema.path("x-kubernetes-validations").findValuesAsText("rule").toString();
+    String need = "%s has a bound in the schema, or edits/values.yaml explains its %s value";
+    assertThat((isNumber && schema.has("minimum")) || rules.contains(">") || entry.has("smallest"))
+        .as(need, String.join(".", path), "smallest")
+        .isTrue();
+    assertThat(
+            schema.path("maximum").asDouble(Integer.MAX_VALUE) != Integer.MAX_VALUE
+                || rules.contains("<")
+                || entry.has("largest"))
+        .as(need, String.join(".", path), "largest")
+        .isTrue();
   }
 
   /// It checks patterns and bounds. Only an API server evaluates CEL.

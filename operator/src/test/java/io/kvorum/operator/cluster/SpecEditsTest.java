@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
+import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Defaults;
 import io.kvorum.crds.MetadataSpec;
@@ -20,6 +21,7 @@ import io.kvorum.crds.StoreOperationSpec;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.crds.StoreUserSpec;
 import io.kvorum.operator.backup.BackupEdits;
+import io.kvorum.operator.cluster.status.SpecWarnings;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.ObservedStandby;
@@ -45,6 +47,8 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Gives each field of the CRDs valid and wrong values, and puts it back.
 ///
@@ -60,7 +64,7 @@ final class SpecEditsTest {
 
   /// The edits that have found a bug, and some of each other kind.
   private static final String SAMPLE =
-      "StoreCluster.(version|storage.storageClassName|inheritedMetadata.labels): .*(missing|forbidden)|StoreCluster.(storage.size|resources.requests): .*1(Ki|000)|tenants.prefix|StoreUser|Store(Backup|BackupSchedule|Operation.restore).destination.s3.cred";
+      "StoreCluster.(version|storage.storageClassName|inheritedMetadata.labels): .*(missing|forbidden)|StoreCluster.(storage.size|resources.requests): .*1(Mi|000)|tenants.prefix|StoreUser|Store(Backup|BackupSchedule|Operation.restore).destination.s3.cred";
 
   private FakeUsers.@Nullable Bug bugOfUsers;
   private BiFunction<DesiredState, ObservedState, Step> planner = PlannerSimulationTest::sound;
@@ -104,7 +108,7 @@ final class SpecEditsTest {
                     o.certificates(),
                     o.nodes(),
                     o.standby()));
-    assertFound("quotaBackendBytes: .1Ki", "clients cannot write");
+    assertFound("quotaBackendBytes: .1Mi", "clients cannot write");
 
     planner = BuggyPlanners.seeing(BuggyPlanners::withoutOutdatedVolumes);
     assertFound("storage.storageClassName: .fast", "ready");
@@ -132,6 +136,24 @@ final class SpecEditsTest {
         .put("type", "string");
 
     assertThatThrownBy(() -> SpecEdit.of(schemas)).hasMessageContaining("StoreUser.colour");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "{type: integer, minimum: 1, maximum: 2147483647}",
+        "{type: integer, maximum: 9}",
+        "{type: string, format: duration}",
+        "{x-kubernetes-int-or-string: true, minimum: 1}"
+      })
+  void newAmount_needsBoundsOrReasons(String schema) throws IOException {
+    Map<String, JsonNode> schemas = SpecEdit.schemas();
+    Objects.requireNonNull(schemas.get("StoreUser"))
+        .withObjectProperty("properties")
+        .set("weight", Serialization.unmarshal("---\n" + schema, JsonNode.class));
+
+    assertThatThrownBy(() -> SpecEdit.of(schemas))
+        .hasMessageContaining("StoreUser.weight has a bound");
   }
 
   private static Stream<SpecEdit> edits(String pattern) throws IOException {
@@ -224,10 +246,11 @@ final class SpecEditsTest {
     }
   }
 
+  /// A warning that follows from the spec alone does not show that the operator has noticed.
   private static boolean complains(ManifestSimulation sim) {
     StoreClusterStatus status = sim.status();
     return !ConditionList.holds(status.conditions(), ConditionType.READY)
-        || (status.warnings() != null && !status.warnings().isEmpty());
+        || (status.warnings() != null && !SpecWarnings.of(sim.settings).containsAll(status.warnings()));
   }
 
   /// The quorum may be lost until the Pod is back, because another member may be trying the value.

@@ -289,7 +289,7 @@ final class UserRulesTest {
     StoreUser user = user("own", "app", "credentials: {%s}".formatted(credentials));
     user.setStatus(
         new StoreUserStatus(
-            null, null, "app~1", null, List.of("app"), Instant.EPOCH, null, null, null));
+            null, null, null, "app~1", null, List.of("app"), Instant.EPOCH, null, null, null));
     return new UserRules(seen(""), user);
   }
 

@@ -545,6 +545,11 @@ final class UserStatusesTest {
     assertThat(reported("")).doesNotContain("certificate");
   }
 
+  @Test
+  void userWithoutPermissions_getsAWarning() {
+    assertThat(pass().warnings()).map(Finding::reason).containsExactly(Reason.UNUSUAL_PERMISSIONS);
+  }
+
   private String reported(String spec) {
     var store = StoredAccounts.of(AccountsResponse.getDefaultInstance());
     var usable = new ObservedCredentials.Usable("app", null, true, true, Instant.EPOCH);

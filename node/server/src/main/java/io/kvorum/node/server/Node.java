@@ -56,9 +56,6 @@ final class Node {
 
   private static final Logger log = LoggerFactory.getLogger("node");
 
-  /// The smallest limit with which members are tested under overload. The manual names it too.
-  private static final long MIN_MEMORY_MEGABYTES = 256;
-
   /// Lines in ten seconds. All reads of an overloaded member are slow.
   private static final int MAX_SLOW_READ_LINES = 20;
 
@@ -132,11 +129,11 @@ final class Node {
   private static void warnOfLittleMemory() {
     var system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
     long megabytes = system.getTotalMemorySize() >> 20;
-    if (megabytes < MIN_MEMORY_MEGABYTES) {
+    if (megabytes < HeapBudget.MIN_MEMORY_MEGABYTES) {
       log.warn(
           "the memory limit is {} MiB, but a member needs at least {} MiB; raise the limit, or the kernel may kill the member under load or during an exec probe",
           megabytes,
-          MIN_MEMORY_MEGABYTES);
+          HeapBudget.MIN_MEMORY_MEGABYTES);
     }
   }
 

@@ -61,6 +61,23 @@ public final class StatusBuilder {
           Reason.AWAITING_MAINTENANCE_WINDOW,
           Reason.VOLUME_EXPANDING);
 
+  /// The warnings that get an Event. The others come and go with ordinary changes.
+  private static final Set<Reason> LASTING_WARNINGS =
+      Set.of(
+          Reason.RESTORED_WITH_WARNING,
+          Reason.AWAITING_APPLICATIONS,
+          Reason.UNDECLARED_USERS,
+          Reason.MEMORY_LOWERED,
+          Reason.EVEN_REPLICAS,
+          Reason.SMALL_QUOTA,
+          Reason.SMALL_VOLUME,
+          Reason.LOW_MEMORY,
+          Reason.SHORT_TIMEOUT,
+          Reason.SHORT_WINDOW,
+          Reason.UNPROTECTED,
+          Reason.UNUSUAL_PERMISSIONS,
+          Reason.IGNORED_FIELD);
+
   private final ClusterHealth cluster;
   private final ObservedState observed;
   private final StoreClusterStatus previous;
@@ -103,7 +120,6 @@ public final class StatusBuilder {
         .filter(found -> !ORDINARY.contains(found.reason()));
   }
 
-  /// The other warnings come and go with ordinary changes.
   private static Stream<Finding> problems(StoreClusterStatus status) {
     Stream<Finding> space =
         ConditionList.finding(status.conditions(), ConditionType.SPACE_AVAILABLE)
@@ -118,10 +134,7 @@ public final class StatusBuilder {
             Stream.concat(waitingProblem(status).stream(), space)),
         Optional.ofNullable(status.warnings()).stream()
             .flatMap(List::stream)
-            .filter(warning ->
-                warning.reason() == Reason.RESTORED_WITH_WARNING
-                    || warning.reason() == Reason.AWAITING_APPLICATIONS
-                    || warning.reason() == Reason.UNDECLARED_USERS));
+            .filter(warning -> LASTING_WARNINGS.contains(warning.reason())));
   }
 
   private StoreClusterStatus status(@Nullable Long generation) {

@@ -5,13 +5,17 @@ import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.RestoredData;
 import io.kvorum.crds.StorageSpec;
+import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.standby.Phases;
 import io.kvorum.operator.certificates.TlsRotationRules;
 import io.kvorum.operator.members.SuspensionRules;
+import io.kvorum.operator.model.ByteSizes;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.MixedStores;
+import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.RestoreRecord;
 import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.PodTemplate;
 import io.kvorum.operator.standby.StandbyHealthRules;
 import java.util.List;
 import java.util.Optional;
@@ -23,12 +27,17 @@ final class Warnings {
   private Warnings() {}
 
   static List<Finding> of(ClusterHealth cluster) {
+    return Stream.concat(ofState(cluster), SpecWarnings.of(cluster.settings()).stream()).toList();
+  }
+
+  private static Stream<Finding> ofState(ClusterHealth cluster) {
     ClusterSettings settings = cluster.settings();
     return Stream.of(
             cluster.alarm(),
             cluster.whyUnreachable().map(why -> new Finding(Reason.UNREACHABLE, why)),
             otherCluster(cluster),
             throttled(cluster),
+            loweredMemory(cluster),
             StandbyHealthRules.draining(cluster.situation()),
             TlsRotationRules.heldBack(
                     settings.spec().tls().client(), cluster.observed().certificates())
@@ -44,8 +53,7 @@ final class Warnings {
                 .latestData()
                 .map(RestoredData::warning)
                 .map(why -> new Finding(Reason.RESTORED_WITH_WARNING, why)))
-        .flatMap(Optional::stream)
-        .toList();
+        .flatMap(Optional::stream);
   }
 
   /// It is no fault of the certificates: they must still be renewed, and lost Pods must return.
@@ -81,6 +89,54 @@ final class Warnings {
             new Finding(
                 Reason.THROTTLED,
                 "the CPU limit slows down %s; raise spec.resources.limits.cpu".formatted(members)));
+  }
+
+  /// The spec was checked against its own memory limit, but admission may give a Pod another. A Pod
+  /// of an earlier spec may rightly have less.
+  private static Optional<Finding> loweredMemory(ClusterHealth cluster) {
+    return cluster.observed().members().stream()
+        .filter(member ->
+            member.pod() instanceof PodState.Present pod
+                && !cluster.situation().isOutdated(member, pod))
+        .flatMap(member ->
+            loweredMemory(
+                cluster.settings(), member.name(), cluster.details(member).memoryLimitBytes())
+                .stream())
+        .findFirst();
+  }
+
+  private static Optional<Finding> loweredMemory(
+      ClusterSettings settings, String pod, long limitBytes) {
+    long askedBytes = PodTemplate.memoryLimitBytes(settings.podSpec());
+    if (limitBytes >= askedBytes) {
+      return Optional.empty();
+    }
+    String harm = settings.runsEtcd() ? "" : harmOfMemory(settings, limitBytes);
+    // A LimitRange is there to give a limit to a Pod that names none.
+    if (askedBytes == Long.MAX_VALUE && harm.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Finding(
+            Reason.MEMORY_LOWERED,
+            "Pod %s has a memory limit of %s although the spec asks for %s%s; find the webhook, LimitRange or autoscaler that sets it, or put that limit into spec.resources"
+                .formatted(
+                    pod,
+                    ByteSizes.text(limitBytes),
+                    askedBytes == Long.MAX_VALUE ? "none" : ByteSizes.text(askedBytes),
+                    harm)));
+  }
+
+  /// The clause that says what a limit does to Kvorum's member; empty if the limit is enough.
+  private static String harmOfMemory(ClusterSettings settings, long limitBytes) {
+    long fitting = RequestLimit.ofContainer(limitBytes).bytesAmong(settings.replicas());
+    if (fitting < Math.min(settings.spec().config().maxRequestBytes(), RequestLimit.MAX_BYTES)) {
+      return ", so it rejects requests above %d bytes, which spec.config.maxRequestBytes allows"
+          .formatted(fitting);
+    }
+    return SpecWarnings.isTooLittleMemory(limitBytes)
+        ? ", so the kernel may kill it under load"
+        : "";
   }
 
   private static Optional<Finding> unappliedFields(ClusterHealth cluster) {

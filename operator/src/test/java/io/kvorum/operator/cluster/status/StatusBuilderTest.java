@@ -100,11 +100,55 @@ final class StatusBuilderTest {
   @Test
   void warning_namesTheLimitOfAThrottledMember() {
     var members = List.of(voter(new MemberHealth.Silent("rejected")));
-    var slow = new MemberDetails(null, null, 0, 100, 0, null, false, Instant.EPOCH);
+    var slow = new MemberDetails(null, null, 0, 100, Long.MAX_VALUE, 0, null, false, Instant.EPOCH);
 
     assertThat(
             status(members, new ReadResult.Unknown<>(""), Map.of("demo-1", slow), null).warnings())
         .anyMatch(each -> each.message().startsWith("the CPU limit slows down demo-1 (100m);"));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          config: {maxRequestBytes: 10000000}   | 512  | true  | 1Gi, so it rejects requests above 4613734 bytes
+          replicas: 3                           | 512  | true  | 512Mi although the spec asks for 1Gi; find
+          resources: {requests: {memory: 64Mi}} | 128  | true  | none, so the kernel may kill it
+          resources: {requests: {memory: 64Mi}} | 512  | true  |
+          replicas: 3                           | 1024 | true  |
+          replicas: 3                           | 512  | false |
+          """)
+  void warning_namesAPodWithLessMemoryThanItsSpec(
+      String spec, long mebibytes, boolean isCurrent, @Nullable String words) {
+    ClusterSettings settings = Demo.settings(spec);
+    String template = isCurrent ? settings.desired().templates().https() : "earlier";
+    var up = new MemberHealth.Up("1", "1", false);
+    StoreClusterStatus status =
+        StatusBuilder.of(
+            Demo.cluster(spec),
+            settings,
+            Demo.observed(
+                ClusterRecord.NONE.formed("c1"),
+                List.of(member(1, MemberPhase.VOTER, pod(0, Problem.NONE, false, template), up)),
+                new ReadResult.Known<>(
+                    List.of(new MemberListEntry("1", "demo-1", url(1), false, up))),
+                CertificateState.NONE),
+            Map.of(
+                "demo-1",
+                new MemberDetails(
+                    null, null, 0, 0, mebibytes << 20, 0, null, false, Instant.EPOCH)),
+            withoutEffect(new Step.Done("")));
+
+    if (words == null) {
+      assertThat(status.warnings()).isNull();
+    } else {
+      assertThat(status.warnings())
+          .isSubsetOf(StatusBuilder.news(null, status))
+          .singleElement()
+          .returns(Reason.MEMORY_LOWERED, Finding::reason)
+          .satisfies(each -> assertThat(each.message()).contains(words));
+    }
   }
 
   /// The reason is the key of the list, so the API server rejects a status that repeats one.
@@ -167,7 +211,7 @@ final class StatusBuilderTest {
   private static StoreClusterStatus ofNewCluster(CertificateState certificates) {
     return StatusBuilder.of(
         Demo.cluster(""),
-        SETTINGS,
+        Demo.settings(""),
         Demo.observed(
             ClusterRecord.NONE, List.of(), new ReadResult.Unknown<>("no member"), certificates),
         Map.of(),
@@ -195,7 +239,9 @@ final class StatusBuilderTest {
   void degraded_staysFalse_ifAClusterIsWokenWhileItsOldPodTerminates() {
     var silent = new MemberHealth.Silent("rejected");
     var members = List.of(member(1, MemberPhase.VOTER, pod(0, Problem.NONE, true), silent));
-    var old = new MemberDetails(null, null, 0, 0, 0, null, false, Instant.EPOCH.minusSeconds(600));
+    var old =
+        new MemberDetails(
+            null, null, 0, 0, Long.MAX_VALUE, 0, null, false, Instant.EPOCH.minusSeconds(600));
 
     assertThat(
             condition(

@@ -12,6 +12,10 @@ import java.util.stream.Stream;
 public record HeapBudget(long heapBytes) {
   public static final HeapBudget OF_PROCESS = new HeapBudget(Runtime.getRuntime().maxMemory());
 
+  /// The smallest memory limit with which members are tested under overload. The manual names it
+  /// too.
+  public static final long MIN_MEMORY_MEGABYTES = 256;
+
   /// The classes, tables and connections of an idle member.
   private static final long IDLE_BYTES = 12 << 20;
 
