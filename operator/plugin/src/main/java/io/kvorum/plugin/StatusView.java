@@ -1,6 +1,7 @@
 package io.kvorum.plugin;
 
 import io.fabric8.kubernetes.api.model.Condition;
+import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
@@ -8,8 +9,10 @@ import io.kvorum.crds.Health;
 import io.kvorum.crds.MemberStatus;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreBackupSchedule;
+import io.kvorum.crds.StoreBackupScheduleStatus;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.crds.StoreUser;
 import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.model.OperationRequest;
@@ -42,15 +45,17 @@ public record StatusView(
       "app.kubernetes.io/name=kvorum,app.kubernetes.io/component=operator";
 
   private static final String NOTHING_TO_DO = "nothing to do";
+  private static final String READ_WARNINGS = "read the warnings";
 
-  /// Why a sound schedule of a healthy cluster is not ready for a moment.
-  private static final Set<Reason> SCHEDULE_STARTS =
+  /// Why a schedule may be unready although nothing is wrong with it.
+  private static final Set<Reason> PASSING =
       Set.of(
           Reason.FIRST_BACKUP,
-          Reason.CLUSTER_NOT_FOUND,
           Reason.FORMING,
           Reason.HIBERNATED,
-          Reason.NO_QUORUM);
+          Reason.NO_QUORUM,
+          Reason.CLUSTER_NOT_FOUND,
+          Reason.UNSCHEDULABLE);
 
   public static StatusView of(StoreCluster cluster, List<OperationRequest> operations) {
     StoreClusterStatus status =
@@ -70,22 +75,50 @@ public record StatusView(
   StatusView with(List<StoreBackupSchedule> schedules) {
     List<String> lines =
         Stream.concat(details.stream(), schedules.stream().map(BackupCommand::line)).toList();
-    String first =
-        schedules.stream()
-            .filter(schedule -> next.equals(NOTHING_TO_DO) && isFailing(schedule))
-            .findFirst()
-            .map(schedule ->
-                "check StoreBackupSchedule %s, or you may be unable to restore; its line below says what is wrong"
-                    .formatted(PluginClient.name(schedule)))
-            .orElse(next);
-    return new StatusView(namespace, name, health, summary, first, lines, members);
+    return new StatusView(namespace, name, health, summary, next, lines, members);
   }
 
-  private static boolean isFailing(StoreBackupSchedule schedule) {
-    return Optional.ofNullable(schedule.getStatus())
-        .flatMap(status -> ifFalse(status.conditions(), ConditionType.READY))
-        .filter(why -> !SCHEDULE_STARTS.contains(why.reason()))
-        .isPresent();
+  /// A copy with the warnings of the cluster's schedules and users. While there are any, or backups
+  /// fail, it does not say that there is nothing to do.
+  StatusView withWarningsOf(List<StoreBackupSchedule> schedules, List<StoreUser> users) {
+    var lines = new ArrayList<>(details);
+    String advice = next;
+    for (StoreBackupSchedule schedule : schedules) {
+      StoreBackupScheduleStatus status = schedule.getStatus();
+      if (status != null) {
+        lines.addAll(lines(schedule, status.warnings()));
+        if (fails(status) && Set.of(NOTHING_TO_DO, READ_WARNINGS).contains(advice)) {
+          advice = "fix the backups of StoreBackupSchedule " + PluginClient.name(schedule);
+        }
+      }
+    }
+    users.stream()
+        .filter(user -> user.getStatus() != null)
+        .forEach(user -> lines.addAll(lines(user, user.getStatus().warnings())));
+    if (advice.equals(NOTHING_TO_DO) && lines.size() > details.size()) {
+      advice = READ_WARNINGS;
+    }
+    return new StatusView(namespace, name, health, summary, advice, List.copyOf(lines), members);
+  }
+
+  private static boolean fails(StoreBackupScheduleStatus status) {
+    return ConditionList.holds(status.conditions(), ConditionType.STALLED)
+        || ifFalse(status.conditions(), ConditionType.READY)
+            .filter(why -> !PASSING.contains(why.reason()))
+            .isPresent();
+  }
+
+  private static List<String> lines(HasMetadata object, @Nullable List<Finding> warnings) {
+    return Stream.ofNullable(warnings)
+        .flatMap(List::stream)
+        .map(warning ->
+            "%s: in %s %s, %s"
+                .formatted(
+                    warning.reason().text(),
+                    object.getKind(),
+                    PluginClient.name(object),
+                    warning.message()))
+        .toList();
   }
 
   /// A copy that does not trust the status if the operator has been down for longer than a restart.
@@ -184,7 +217,7 @@ public record StatusView(
   private static String nextWhileHealthy(StoreClusterStatus status) {
     return ConditionList.hasReason(status.conditions(), ConditionType.READY, Reason.UNDECLARED_AUTH)
         ? "add auth: {enabled: true} to the spec, so that you can log in; the line below says more"
-        : NOTHING_TO_DO;
+        : status.warnings() == null ? NOTHING_TO_DO : READ_WARNINGS;
   }
 
   private static String nextWhileDegraded(StoreClusterStatus status) {

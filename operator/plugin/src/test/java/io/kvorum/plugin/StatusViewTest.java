@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.Health;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreUser;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -47,27 +48,41 @@ final class StatusViewTest {
         .contains("The cluster is currently waiting: m");
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "True, BackedUp, nothing to do",
-    "False, FirstBackup, nothing to do",
-    "False, AccessDenied, check StoreBackupSchedule nightly"
-  })
-  void scheduleThatFails_isTheNextThingToDo(String ready, String reason, String next) {
-    StoreCluster cluster =
-        Serialization.unmarshal(
-            "metadata: {name: demo, namespace: default}\nspec: {}\nstatus: {health: Healthy}",
-            StoreCluster.class);
-    StoreBackupSchedule schedule =
-        Serialization.unmarshal(
-            """
-            metadata: {name: nightly}
-            status: {conditions: [{type: Ready, status: "%s", reason: %s, message: m}]}
-            """
-                .formatted(ready, reason),
-            StoreBackupSchedule.class);
+  @Test
+  void healthyCluster_hasSomethingToDo_whileBackupsFail() {
+    String ready = "conditions: [{type: Ready, status: 'False', reason: %s, message: m}]";
 
-    assertThat(StatusView.of(cluster, List.of()).with(List.of(schedule)).next()).startsWith(next);
+    assertThat(healthy("", ready.formatted("AccessDenied"), "").next())
+        .isEqualTo("fix the backups of StoreBackupSchedule daily");
+    assertThat(healthy("", ready.formatted("FirstBackup"), "").next()).isEqualTo("nothing to do");
+  }
+
+  @Test
+  void warnings_ofTheClusterItsSchedulesAndItsUsers_areShown() {
+    String warning = "warnings: [{reason: IgnoredField, message: m}]";
+
+    assertThat(
+            List.of(healthy(warning, "", ""), healthy("", warning, ""), healthy("", "", warning)))
+        .allMatch(view -> view.next().equals("read the warnings"))
+        .flatMap(StatusView::details)
+        .containsExactly(
+            "IgnoredField: m",
+            "IgnoredField: in StoreBackupSchedule daily, m",
+            "IgnoredField: in StoreUser app, m");
+  }
+
+  /// The view of a healthy cluster with a schedule and a user, given the fields of their statuses.
+  private static StatusView healthy(String cluster, String schedule, String user) {
+    String object = "metadata: {name: %s, namespace: default}\nspec: {}\nstatus: {%s}";
+    return StatusView.of(
+            Serialization.unmarshal(
+                object.formatted("demo", "health: Healthy, " + cluster), StoreCluster.class),
+            List.of())
+        .withWarningsOf(
+            List.of(
+                Serialization.unmarshal(
+                    object.formatted("daily", schedule), StoreBackupSchedule.class)),
+            List.of(Serialization.unmarshal(object.formatted("app", user), StoreUser.class)));
   }
 
   private static String next(String health, String waitsFor) {
