@@ -4,7 +4,7 @@ tests:
   - inputPath: testdata/edited.yaml
     healthStatus: {status: Progressing, message: the operator has not seen this spec yet}
   - inputPath: testdata/forming.yaml
-    healthStatus: {status: Progressing, message: demo-1 is starting and will bootstrap the cluster}
+    healthStatus: {status: Progressing, message: "creating the cluster: waiting for the first member, demo-1, to start"}
   - inputPath: testdata/healthy.yaml
     healthStatus: {status: Healthy, message: 3 of 3 members are healthy}
   - inputPath: testdata/degraded.yaml

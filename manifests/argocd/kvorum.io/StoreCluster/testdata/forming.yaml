@@ -6,4 +6,4 @@ status:
   observedGeneration: 1
   health: Progressing
   conditions:
-    - {type: Ready, status: "False", reason: Forming, message: demo-1 is starting and will bootstrap the cluster}
+    - {type: Ready, status: "False", reason: Forming, message: "creating the cluster: waiting for the first member, demo-1, to start"}

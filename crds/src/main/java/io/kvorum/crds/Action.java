@@ -32,6 +32,7 @@ public enum Action implements ApiName {
   ADD_FINALIZER(false),
   REMOVE_FINALIZER(false),
   REPAIR_METADATA(false),
+  MARK_VOLUME(false),
   SET_VOLUME_OWNER(false),
   CREATE_STORE_MEMBER(false),
   DELETE_STORE_MEMBER(false),

@@ -19,6 +19,9 @@ public record MemberStatus(
         Role role,
     @Required @JsonPropertyDescription("True if the member responds and has a leader.")
         boolean healthy,
+    @JsonPropertyDescription(
+            "True while the member is away for a planned restart, and nothing has gone wrong with it.")
+        @Nullable Boolean restarting,
     @JsonPropertyDescription("Why the member is unhealthy.") @Nullable String message,
     @JsonPropertyDescription("Evidence that the member is degraded.") @Nullable String degradation,
     @JsonPropertyDescription("Version that the member reports.") @Nullable String version,

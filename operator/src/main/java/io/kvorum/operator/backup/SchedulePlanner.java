@@ -230,7 +230,7 @@ public final class SchedulePlanner {
           started.type(),
           new Finding(
               Reason.CANCELLED,
-              "the result of StoreBackup %s comes from an annotation, and not from its Job"
+              "StoreBackup %s does not count: its status was lost, and the copy in its annotation could have been edited"
                   .formatted(run.name())));
     } else if (run.phase() == RunPhase.FAILED) {
       fail(started.type(), run.finding());

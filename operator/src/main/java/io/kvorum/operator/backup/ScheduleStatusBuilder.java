@@ -195,7 +195,7 @@ public final class ScheduleStatusBuilder {
 
   /// Says what a verification showed.
   public static String describeVerification(BackupVerification verification) {
-    return "revision %d was restored in %s and equalled the cluster by hash"
+    return "a test restore of revision %d took %s, and its hash matched the cluster's"
         .formatted(verification.revision(), verification.restoreDuration());
   }
 

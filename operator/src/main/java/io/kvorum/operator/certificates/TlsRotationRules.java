@@ -141,7 +141,7 @@ public final class TlsRotationRules {
       return write(
           plane,
           Step.CertificateChange.BEGIN_OVERLAP,
-          "members trust both CAs; applications now have caOverlap to load the new one");
+          "members trust both CAs; applications must load the new one within spec.tls.client.caOverlap");
     }
     if (!bundle.showsSource()) {
       return write(

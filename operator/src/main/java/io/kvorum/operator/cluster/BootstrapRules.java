@@ -112,6 +112,6 @@ final class BootstrapRules {
     if (down && (pod.phase() == PodState.Phase.FINISHED || s.needsNewPod(seed, pod))) {
       return DataSafety.withoutPod(seed, pod, "it is down; retrying with the current Pod spec");
     }
-    return new Step.Wait(seed.name() + " is starting and will bootstrap the cluster");
+    return new Step.Wait("waiting for the first member, " + seed.name() + ", to start");
   }
 }

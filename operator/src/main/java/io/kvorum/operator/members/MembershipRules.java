@@ -219,7 +219,7 @@ public final class MembershipRules {
             new Step.MoveLeader(
                 leader.entry().id(),
                 to.entry().id(),
-                leader.name() + " is the leader and must step down: " + reason))
+                leader.name() + " hands over the leadership first: " + reason))
         .orElseGet(
             () -> new Step.Wait("no healthy voter can take over leadership from " + leader.name()));
   }
@@ -443,7 +443,7 @@ public final class MembershipRules {
     if (!listed.healthy()) {
       return new Step.Wait(
           s.diagnose(listed).remedy() == MemberDiagnosis.Remedy.WAIT
-              ? learner.name() + " is starting as a learner"
+              ? "waiting for %s to start and copy the data".formatted(learner.name())
               : "learner %s is unhealthy: %s".formatted(learner.name(), s.diagnose(listed).why()));
     }
     if (CorruptionRules.doubtsData(s)) {
@@ -458,7 +458,7 @@ public final class MembershipRules {
     if (learner.volume() instanceof ReadResult.Unknown<?>) {
       return new Step.Wait("the PersistentVolumeClaim of " + learner.name() + " cannot be read");
     }
-    String why = "the learner is healthy";
+    String why = "the learner has the data and becomes a voter";
     return RecordRules.confirmVolume(s, learner)
         .orElseGet(() ->
             joining(
@@ -547,7 +547,11 @@ public final class MembershipRules {
         .filter(listed -> !listed.healthy())
         .filter(listed -> !s.changeIs(ChangeType.UPDATE_MEMBER, listed.name()))
         .findFirst()
-        .map(listed -> new Step.Wait(listed.name() + " is unhealthy: " + s.diagnose(listed).why()));
+        .map(listed -> awaitHealth(s, listed));
+  }
+
+  static Step awaitHealth(Situation s, ListedMember voter) {
+    return new Step.Wait("waiting for %s: %s".formatted(voter.name(), s.diagnose(voter).why()));
   }
 
   /// Adds one member if there are fewer than desired.

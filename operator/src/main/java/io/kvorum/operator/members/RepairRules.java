@@ -107,7 +107,7 @@ public final class RepairRules {
           DataSafety.hasData(member)
                   && (!s.isNeverSeen() || s.observed().rejected().acceptsPod())
                   && (member.record().phase().votes() || member.seed() || !s.awaitsSecondLearner())
-              ? Optional.of(createPod(s, member, Step.StartsAs.EXISTING, "it has no Pod"))
+              ? Optional.of(createPod(s, member, Step.StartsAs.EXISTING, "it starts in a new Pod"))
               : Optional.empty();
       case PodState.Present pod -> repairPod(s, member, pod);
     };

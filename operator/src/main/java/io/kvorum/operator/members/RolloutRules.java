@@ -107,7 +107,7 @@ public final class RolloutRules {
     return s.ownVoters().stream()
         .filter(listed -> !s.canServe(listed))
         .findFirst()
-        .map(listed -> new Step.Wait("the Pod of " + listed.name() + " is not ready"));
+        .map(listed -> new Step.Wait("waiting for the Pod of " + listed.name() + " to be ready"));
   }
 
   public static List<ListedMember> behind(Situation s) {
@@ -132,7 +132,7 @@ public final class RolloutRules {
     return s.voters().stream()
         .filter(listed -> !listed.healthy())
         .findFirst()
-        .map(listed -> new Step.Wait(listed.name() + " is starting with the new Pod spec"));
+        .map(listed -> new Step.Wait("waiting for " + listed.name() + " to start again"));
   }
 
   private static boolean outdated(Situation s, ListedMember listed) {
@@ -165,13 +165,15 @@ public final class RolloutRules {
 
   private static Step rollOut(Situation s, ListedMember listed) {
     String reason =
-        outdated(s, listed) ? "its Pod spec has changed" : "its peer URL changes to https";
+        outdated(s, listed)
+            ? "it restarts because its Pod spec has changed"
+            : "its peer URL changes to https";
     if (s.voters().size() > 2 && !canRestart(s, listed)) {
       return new Step.Wait(
           "restarting " + listed.name() + " would leave too few healthy voters for a quorum");
     }
     if (listed.member() != null && s.remediation(listed.member()).keepsPod()) {
-      return new Step.Wait(listed.name() + " is unhealthy: " + s.diagnose(listed).why());
+      return MembershipRules.awaitHealth(s, listed);
     }
     Optional<Step> wait = awaitReadyPods(s);
     if (s.canServe(listed) && wait.isPresent()) {
@@ -193,7 +195,7 @@ public final class RolloutRules {
         && outdated(s, listed)
         && listed.member().pod() instanceof PodState.Present pod) {
       return pod.terminating()
-          ? new Step.Wait(listed.name() + " is terminating and will restart with the new Pod spec")
+          ? new Step.Wait("waiting for " + listed.name() + " to stop")
           : DataSafety.withoutPod(listed.member(), pod, reason);
     }
     return new Step.UpdatePeerUrl(

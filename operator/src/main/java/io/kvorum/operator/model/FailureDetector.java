@@ -30,7 +30,7 @@ public final class FailureDetector {
       Set.of(Reason.NOT_RESPONDING, Reason.NO_LEADER, Reason.MEMBER_DEGRADED);
 
   private static final String REVERT =
-      "no healthy member uses its settings, so it is not replaced; revert the last spec change";
+      "it is not replaced, because no healthy member has the same settings and a new one might fail too; revert the last spec change";
 
   private final Situation s;
   private final ObservedMember member;
@@ -205,7 +205,7 @@ public final class FailureDetector {
                     Reason.NODE_LOST,
                     "its node is not ready",
                     Remedy.REPLACE_LATER,
-                    "it returns with its node");
+                    "it can return when its node does");
             case GONE ->
                 nodeAway(
                     Reason.NODE_LOST,
@@ -368,7 +368,7 @@ public final class FailureDetector {
         : needsOwner(
             Reason.DAMAGED,
             why,
-            "no healthy member uses its settings; " + revert + "run " + kubectl("kvorum replace"));
+            "it is not replaced, because no healthy member has the same settings and they may be the cause; " + revert + "run " + kubectl("kvorum replace"));
   }
 
   /// Diagnoses a fault that a restart repeats. A replacement helps only if the settings are proven.

@@ -23,7 +23,7 @@ public final class MixedStores {
   static Optional<String> undecided(Naming naming, ObservedState observed) {
     return awaited(naming, observed)
         .findFirst()
-        .map(member -> member.name() + " is starting, and may have a newer one");
+        .map(member -> member.name() + " is still starting, and its volume may have newer data");
   }
 
   /// Names the awaited volumes that should have started by now.

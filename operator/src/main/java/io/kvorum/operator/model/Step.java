@@ -27,6 +27,11 @@ public sealed interface Step {
     return member().isEmpty() ? reason() : member() + ": " + reason();
   }
 
+  /// The action with its member, for a message about a step that cannot be taken.
+  default String title() {
+    return member().isEmpty() ? action().text() : action().text() + " for " + member();
+  }
+
   /// The step's name in Events, logs and metrics.
   default Action action() {
     return switch (this) {
@@ -38,7 +43,8 @@ public sealed interface Step {
       case ApplyBootstrapState _ -> Action.APPLY_BOOTSTRAP_STATE;
       case AddFinalizer _ -> Action.ADD_FINALIZER;
       case RemoveFinalizer _ -> Action.REMOVE_FINALIZER;
-      case RepairMetadata _, ConfirmVolume _, RetainVolume _ -> Action.REPAIR_METADATA;
+      case RepairMetadata _ -> Action.REPAIR_METADATA;
+      case ConfirmVolume _, RetainVolume _ -> Action.MARK_VOLUME;
       case SetVolumeOwner _ -> Action.SET_VOLUME_OWNER;
       case AdoptMembers _ -> Action.ADOPT_MEMBERS;
       case UpdateClusterState _ -> Action.UPDATE_CLUSTER_STATE;

@@ -121,7 +121,7 @@ public final class RecoveryRequests {
   private static Progress followGrowth(Situation s, OperationRequest request, RecoveryRecord done) {
     return s.hasQuorum() && s.ownVoters().size() >= s.size()
         ? request.progress().to(Phase.SUCCEEDED, Reason.SUCCEEDED, done.loss())
-        : running(request, "adding members to " + done.member());
+        : running(request, done.member() + " has the data; adding the other members");
   }
 
   /// Why the recovery must not begin.

@@ -178,7 +178,7 @@ public final class RecoveryRules {
             new Finding(
                 Reason.RECOVERY_BLOCKED,
                 why
-                    + "; the repair of the old members waits no longer, so fix that and try again"));
+                    + "; the operation is given up so that the old members can be repaired; fix the cause and try again"));
   }
 
   /// Whether the rejection of this step is waited out. That costs nothing while the old members
@@ -502,7 +502,7 @@ public final class RecoveryRules {
                 List.of(new Step.InitialMember(recovery.member(), recovery.peerUrl())),
                 Scheme.of(recovery.peerUrl()),
                 PodState.Role.VOTER,
-                "it is the first member of the new cluster"))
+                "it starts the new cluster with " + what(recovery)))
         : s.awaitAcceptedPod();
   }
 
@@ -591,7 +591,12 @@ public final class RecoveryRules {
         s.observed().leftovers().volumes().keySet().stream()
             .filter(name -> s.naming().serial(name).orElse(first) < first)
             .sorted(Comparator.comparing(recovery.survivor()::equals))
-            .map(name -> new Step.RetireVolume(name, recovery, reason + " and is kept"));
+            .map(name ->
+                new Step.RetireVolume(
+                    name,
+                    recovery,
+                    "its volume is kept, with the data from before the "
+                        + (recovery.inPlace() ? "restore" : "recovery")));
     return Stream.concat(storeMembers, volumes);
   }
 

@@ -77,7 +77,7 @@ public final class RestoreRules {
             new Obstacle(
                 new Finding(
                     Reason.RESTORE_FAILED,
-                    "Job %s failed with %s: %s; it is retried, and at once if you edit spec.bootstrap"
+                    "Job %s failed with %s: %s; the operator tries again later, or at once if you edit spec.bootstrap"
                         .formatted(
                             Naming.restoreJob(restore.member()),
                             failure.reason().text(),

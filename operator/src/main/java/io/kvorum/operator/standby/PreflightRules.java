@@ -437,7 +437,7 @@ final class PreflightRules {
     }
     if (status.sourceAuthEnabled() && status.sourceVersion().startsWith("3.4.")) {
       found.warn(
-          "etcd 3.4 does not show that a password has changed, so its snapshot is read behind the fence; allow for that in maxPause");
+          "Writes pause for longer: etcd 3.4 does not show that a password has changed, so its whole snapshot is read while it is fenced; allow for that in maxPause");
     }
     if (Phases.hasWeakFence(status.sourceVersion())) {
       checkRoom(Objects.requireNonNullElse(status.sourceDatabaseBytes(), 0L));

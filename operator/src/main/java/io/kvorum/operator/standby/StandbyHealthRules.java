@@ -32,7 +32,7 @@ public final class StandbyHealthRules {
     }
     Seen seen = s.standby().seen();
     if (seen == null) {
-      return Optional.of(new Finding(Reason.CATCHING_UP, "the standby's record has not been read"));
+      return Optional.of(new Finding(Reason.CATCHING_UP, "the operator does not know yet how far the standby has followed its source"));
     }
     StandbyRecord record = seen.state().getRecord();
     if (!s.standby().imports()) {
@@ -44,7 +44,7 @@ public final class StandbyHealthRules {
     return AgentPodRules.obstacle(s)
         .or(() ->
             Optional.of(
-                    "no agent reports; see "
+                    "the standby may be falling behind: no agent reports that it copies the source's writes; see "
                         + s.naming()
                             .kubectl("logs -l", Labels.AGENT_OF + "=" + s.naming().cluster()))
                 .filter(_ -> seen.isSilent()))

@@ -261,7 +261,7 @@ public final class StandbyRules {
             .allMatch(member -> member.pod() instanceof PodState.Absent)) {
       return Optional.of(
           new Step.Done(
-              "the standby is deleted, and cannot tell that its source is not fenced; run etcdctl alarm list there, and etcdctl alarm disarm if it is"));
+              "the source may still reject writes: the standby was deleted before it could check that no fence is left; run etcdctl alarm list there, and etcdctl alarm disarm if it shows CORRUPT"));
     }
     return Stream.concat(
             CutOverRules.rollBack(s, "the StoreCluster was deleted"), AgentPodRules.create(s))

@@ -70,7 +70,7 @@ final class LargeClusterIT {
   private static final String CLUSTER = "storeclusters/large";
   private static final Pattern PROGRESS =
       Pattern.compile(
-          "[^:;]+: \\d+%|(?<=is running:)[^;]+|\\d+ of \\d+ (members are updated|are still hashing)");
+          "[^:;]+: \\d+%|(?<=is running:)[^;]+|\\d+ of \\d+ (done|are still hashing)");
 
   /// What a step promises to the client.
   private enum Writes {

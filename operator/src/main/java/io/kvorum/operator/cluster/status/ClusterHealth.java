@@ -1,14 +1,11 @@
 package io.kvorum.operator.cluster.status;
 
-import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.kubernetes.ConditionList;
-import io.kvorum.operator.members.RolloutRules;
 import io.kvorum.operator.model.ClusterRecord;
-import io.kvorum.operator.model.ListedMember;
 import io.kvorum.operator.model.MemberDetails;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.MemberListEntry;
@@ -26,7 +23,6 @@ import io.kvorum.operator.standby.StandbyHealthRules;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -95,35 +91,7 @@ final class ClusterHealth {
 
   /// What the operator is doing or waiting for.
   String activity() {
-    return result.text()
-        + observed.members().stream()
-            .flatMap(member -> progress(member).stream())
-            .collect(Collectors.joining())
-        + rollout();
-  }
-
-  /// A member counts once it is ready again, because only then the next one restarts.
-  private String rollout() {
-    if (situation.change().filter(each -> each.type() == ChangeType.UPDATE_MEMBER).isEmpty()
-        || situation.ownVoters().isEmpty()) {
-      return "";
-    }
-    List<ListedMember> behind = RolloutRules.behind(situation);
-    return "; %d of %d members are updated"
-        .formatted(
-            situation.ownVoters().stream()
-                .filter(each -> each.ready() && !behind.contains(each))
-                .count(),
-            situation.ownVoters().size());
-  }
-
-  /// Rounded, because each change costs a write of the status.
-  private Optional<String> progress(ObservedMember member) {
-    return situation
-        .catchUp(member)
-        .map(snapshot ->
-            "; %s is catching up from a snapshot: %d%%"
-                .formatted(member.name(), snapshot.percent() / 5 * 5));
+    return new Activity(this).text();
   }
 
   /// The cluster's record after this step.

@@ -195,7 +195,7 @@ final class Conditions {
     return Optional.of(
         MaintenanceWindow.isOpen(settings.desired().maintenanceWindows(), observed.now())
             ? new Finding(
-                Reason.PROGRESSING, pods + " do not match the spec: " + cluster.activity())
+                Reason.PROGRESSING, pods + " still have the old settings; " + cluster.activity())
             : new Finding(
                 Reason.AWAITING_MAINTENANCE_WINDOW,
                 pods + " are waiting for a maintenance window (spec.maintenanceWindows)"));
@@ -216,11 +216,11 @@ final class Conditions {
       return Optional.empty();
     }
     String what =
-        "clients are rejected by %s until the operator has compared the users"
+        "clients are rejected by %s until the operator has checked that no revoked credentials would work"
             .formatted(String.join(", ", names));
     return Optional.of(
         isPaused
-            ? new Finding(Reason.PAUSED, what + "; set spec.paused to false, so that it can")
+            ? new Finding(Reason.PAUSED, what + "; set spec.paused to false, so that it can check")
             : new Finding(Reason.PROGRESSING, what));
   }
 
@@ -236,7 +236,11 @@ final class Conditions {
   private void addReconciling() {
     ClusterRecord.Change change = cluster.clusterRecord().change();
     if (settings.spec().paused()) {
-      list.add(ConditionType.RECONCILING, false, new Finding(Reason.PAUSED, "spec.paused is true"));
+      list.add(
+          ConditionType.RECONCILING,
+          false,
+          new Finding(
+              Reason.PAUSED, "no member is changed or repaired while spec.paused is true"));
     } else if (notReady == null || stall != null) {
       list.add(
           ConditionType.RECONCILING,
@@ -258,13 +262,7 @@ final class Conditions {
           true,
           new Finding(
               change.type() == ChangeType.BOOTSTRAP_CLUSTER ? Reason.FORMING : Reason.PROGRESSING,
-              change.type().text()
-                  + " "
-                  + change.target()
-                  + ": "
-                  + change.reason()
-                  + "; current step: "
-                  + cluster.activity()));
+              cluster.activity()));
     }
   }
 
@@ -296,7 +294,7 @@ final class Conditions {
           false,
           new Finding(
               Reason.AMBIGUOUS_CLUSTER,
-              "no Pod is in the client Service until the adopted volumes are known to hold one store"));
+              "clients cannot connect yet: the adopted volumes may come from different stores, so no Pod is in the client Service until the operator has checked them"));
     } else if (StandbyHealthRules.rejectsReads(cluster.situation())) {
       list.add(
           ConditionType.AVAILABLE,

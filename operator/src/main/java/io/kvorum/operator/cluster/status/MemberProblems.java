@@ -6,6 +6,7 @@ import io.kvorum.crds.MemberPhase;
 import io.kvorum.crds.Reason;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataSafety;
+import io.kvorum.operator.model.MemberDiagnosis;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.PodState;
@@ -13,7 +14,6 @@ import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.model.Remediation;
 import io.kvorum.operator.objects.ClusterSettings;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -106,21 +106,31 @@ final class MemberProblems {
   /// Whether the member is down on purpose: hibernated, starting for the first time, or being
   /// updated.
   private boolean isPlanned(ObservedMember member) {
-    ClusterRecord.Change change = cluster.clusterRecord().change();
-    boolean renewed =
-        change != null
-            && change.type() == ChangeType.UPDATE_MEMBER
-            && change.target().equals(member.name());
     boolean onItsWay =
-        renewed
-            ? cluster.details(member).problem() == null
-                && observed
-                    .now()
-                    .isBefore(Objects.requireNonNull(change).startedAt().plus(RESTART_LIMIT))
-            : !cluster.wasFullyFormed()
-                && (isStopping(member) || !isLate(member))
-                && DataSafety.hasData(member);
+        restartOf(member)
+            .map(change ->
+                cluster.details(member).problem() == null
+                    && observed.now().isBefore(change.startedAt().plus(RESTART_LIMIT)))
+            .orElseGet(() ->
+                !cluster.wasFullyFormed()
+                    && (isStopping(member) || !isLate(member))
+                    && DataSafety.hasData(member));
     return settings.replicas() == 0 || (onItsWay && !hasFailed(member));
+  }
+
+  /// Whether the member is away only because the operator restarts it.
+  boolean isRestarting(ObservedMember member) {
+    return restartOf(member).isPresent()
+        && !member.seesLeader()
+        && isPlanned(member)
+        && cluster.situation().remediation(member).diagnosis().remedy()
+            == MemberDiagnosis.Remedy.WAIT;
+  }
+
+  private Optional<ClusterRecord.Change> restartOf(ObservedMember member) {
+    return Optional.ofNullable(cluster.clusterRecord().change())
+        .filter(change ->
+            change.type() == ChangeType.UPDATE_MEMBER && change.target().equals(member.name()));
   }
 
   /// A cluster may be woken before its old Pods have ended. Their age says nothing about the start.

@@ -125,7 +125,7 @@ public record Stall(
         .map(last ->
             new Stall(
                 Reason.DATA_LOST,
-                "PersistentVolumeClaim %s was deleted during the switch; restore in place, from a backup or with claimName: %s"
+                "the cluster has no data, because PersistentVolumeClaim %s was deleted while it took the place of the old volumes; create a StoreOperation of type Restore, from a backup or with claimName: %s"
                     .formatted(last.member(), last.survivor().isEmpty() ? "NAME" : last.survivor()),
                 Optional.empty()));
   }

@@ -145,7 +145,12 @@ final class StallDetector {
             new Obstacle(
                 new Finding(
                     Reason.REQUEST_REJECTED,
-                    first.step().text() + ": " + first.why() + keptVolumes(first.step())),
+                    "the step %s (%s) is blocked: %s%s"
+                        .formatted(
+                            first.step().title(),
+                            first.step().reason(),
+                            first.why(),
+                            keptVolumes(first.step()))),
                 isPermanentlyRejected(first.step())));
   }
 

@@ -17,7 +17,6 @@ import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Remediation;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Spread;
-import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreMemberRecord;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
@@ -165,10 +164,8 @@ public final class StatusBuilder {
         StandbyHealthRules.status(observed.standby().seen(), observed.now()));
   }
 
-  /// Bookkeeping steps are not shown.
   private StoreClusterStatus.@Nullable Change change() {
     ClusterRecord.Change change = cluster.clusterRecord().change();
-    Step step = cluster.result().step();
     return change == null
         ? null
         : new StoreClusterStatus.Change(
@@ -176,9 +173,7 @@ public final class StatusBuilder {
             change.target(),
             seconds(change.startedAt()),
             change.reason(),
-            step instanceof Step.Wait || step.action().hasEvent()
-                ? cluster.activity()
-                : change.reason());
+            new Activity(cluster).stage(change));
   }
 
   /// The highest feature level that any member has reported. It is kept while no member responds,
@@ -229,12 +224,15 @@ public final class StatusBuilder {
                 !member.seesLeader()
                     || member.isDegraded()
                     || cluster.situation().isCrashLooping(member));
+    boolean isRestarting = new MemberProblems(cluster).isRestarting(member);
     return new MemberStatus(
         member.name(),
         member.record().memberId(),
         leads(member) ? MemberStatus.Role.LEADER : role(member.record().phase()),
         member.seesLeader(),
+        isRestarting ? Boolean.TRUE : null,
         remediation
+            .filter(_ -> !isRestarting)
             .map(each -> each.diagnosis().why())
             .orElse(
                 member.record().phase() == MemberPhase.REMOVED ? member.record().reason() : null),

@@ -43,12 +43,16 @@ public record StepResult(
                 : Optional.empty());
   }
 
-  String text() {
-    return step().text()
-        + switch (outcome) {
-          case StepOutcome.Conflict(String why) -> "; the last attempt failed: " + why;
-          case StepOutcome.NotApplied(String why) -> "; the last attempt failed: " + why;
-          case StepOutcome.Applied _, StepOutcome.Nothing _, StepOutcome.Rejected _ -> "";
+  /// Why the step has had no effect, if the operator just tries it again.
+  Optional<String> failure() {
+    Optional<String> cause =
+        switch (outcome) {
+          case StepOutcome.Conflict(String why) -> Optional.of(why);
+          case StepOutcome.NotApplied(String why) -> Optional.of(why);
+          case StepOutcome.Applied _, StepOutcome.Nothing _, StepOutcome.Rejected _ ->
+              Optional.empty();
         };
+    return cause.map(
+        why -> "the step %s has failed and is tried again: %s".formatted(step().title(), why));
   }
 }

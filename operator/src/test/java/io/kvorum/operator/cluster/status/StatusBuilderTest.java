@@ -32,6 +32,7 @@ import io.kvorum.operator.model.StepOutcome;
 import io.kvorum.operator.model.StoreMemberRecord;
 import io.kvorum.operator.model.VolumeState;
 import io.kvorum.operator.objects.ClusterSettings;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,8 +94,54 @@ final class StatusBuilderTest {
     StoreClusterStatus status = ofVoters(record, pods);
 
     assertThat(condition(ConditionType.RECONCILING, status))
-        .startsWith("True Progressing UpdateMember")
-        .endsWith("; 1 of 3 members are updated");
+        .isEqualTo(
+            "True Progressing restarting the members for the new settings: 1 of 3 done; a wait");
+  }
+
+  @Test
+  void bookkeeping_isNotShown() {
+    var confirm = new Step.ConfirmVolume("demo-2", "v", "u", "its volume holds this store");
+
+    StoreClusterStatus status = growing(Duration.ZERO, confirm, new StepOutcome.Applied());
+
+    assertThat(condition(ConditionType.READY, status))
+        .isEqualTo("False Progressing adding members: 1 of 2 have joined");
+    assertThat(condition(ConditionType.RECONCILING, status))
+        .isEqualTo("True Progressing adding members: 1 of 2 have joined");
+  }
+
+  @Test
+  void rejectionByTheStore_isShownOnlyIfItLasts() {
+    var promote = new Step.Promote("demo-2", "2", "");
+    var rejected = new StepOutcome.NotApplied("not in sync");
+
+    assertThat(condition(ConditionType.READY, growing(Duration.ofSeconds(59), promote, rejected)))
+        .endsWith("have joined");
+    assertThat(condition(ConditionType.READY, growing(Duration.ofSeconds(60), promote, rejected)))
+        .endsWith("; the step Promote for demo-2 has failed and is tried again: not in sync");
+  }
+
+  /// The status while the learner is being added, in a change of this age.
+  private static StoreClusterStatus growing(Duration age, Step step, StepOutcome outcome) {
+    var voter = new MemberHealth.Up("1", "1", false);
+    var learner = new MemberHealth.Up("2", "1", true);
+    ObservedState observed =
+        Demo.observed(
+            ClusterRecord.NONE
+                .formed("c1")
+                .begin(ChangeType.ADD_MEMBER, "demo-2", Instant.EPOCH.minus(age), ""),
+            List.of(voter(voter), member(2, MemberPhase.LEARNER, pod(0, Problem.NONE), learner)),
+            new ReadResult.Known<>(
+                List.of(
+                    new MemberListEntry("1", "demo-1", url(1), false, voter),
+                    new MemberListEntry("2", "demo-2", url(2), true, learner))),
+            CertificateState.NONE);
+    return StatusBuilder.of(
+        Demo.cluster(""),
+        SETTINGS,
+        observed,
+        Map.of(),
+        new StepResult(new Decision(step, List.of()), outcome, null, null, null));
   }
 
   @Test
@@ -348,7 +395,7 @@ final class StatusBuilderTest {
         SETTINGS,
         Demo.observed(record, members, new ReadResult.Known<>(list), CertificateState.NONE),
         Map.of(),
-        withoutEffect(new Step.Wait("")));
+        withoutEffect(new Step.Wait("a wait")));
   }
 
   private static StepResult withoutEffect(Step step) {
