@@ -83,7 +83,7 @@ final class ConsoleCommand implements Callable<Integer> {
       paramLabel = "REGEX",
       defaultValue = "^/registry/secrets/",
       description =
-          "Show the values of these keys only on request; ^ is all. Default: ${DEFAULT-VALUE}")
+          "Hide the values of matching keys until somebody asks to see one; ^ matches all keys. Default: ${DEFAULT-VALUE}")
   Pattern hidden = Pattern.compile("");
 
   @Option(

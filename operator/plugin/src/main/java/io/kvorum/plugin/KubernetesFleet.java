@@ -210,7 +210,7 @@ final class KubernetesFleet implements Fleet {
           && !secret.containsKey("ca.crt")) {
         throw new Rejection(
             Rejection.Kind.DENIED,
-            "the keys need the right to read Secret " + MemberAccess.secrets(cluster).getLast());
+            "to see the keys, you need permission to read Secret " + MemberAccess.secrets(cluster).getLast());
       }
       List<Pod> pods = access.members(new Naming(PluginClient.name(cluster), namespace));
       // The members' certificate is valid for localhost.

@@ -116,7 +116,7 @@ final class PlanCommand implements Callable<Integer> {
     }
     var notes = new ArrayList<String>();
     notes.add(
-        "Moved in place of a restart: %s. Each leaves after its successor has joined."
+        "These members are replaced instead of restarted: %s. Each leaves after its successor has joined."
             .formatted(String.join(", ", moved)));
     Collection<NodeView> nodes = s.observed().nodes().values();
     if (!nodes.isEmpty() && nodes.stream().noneMatch(NodeView::open)) {

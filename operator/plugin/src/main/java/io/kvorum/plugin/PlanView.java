@@ -189,9 +189,7 @@ public record PlanView(
       text.append("Volumes deleted: ").append(names(volumesDeleted)).append('\n');
     }
     if (lowestFailuresTolerated != null) {
-      text.append("Lowest fault tolerance: ")
-          .append(tolerance(lowestFailuresTolerated))
-          .append('\n');
+      text.append("Availability: ").append(tolerance(lowestFailuresTolerated)).append('\n');
     }
     lockedOut.forEach(clients -> text.append("Locked out: ").append(clients).append('\n'));
     notes.forEach(note -> text.append("Note: ").append(note).append('\n'));
@@ -200,12 +198,12 @@ public record PlanView(
 
   private static String tolerance(int failuresTolerated) {
     if (failuresTolerated < 0) {
-      return "the cluster is unavailable";
+      return "the store does not serve after the steps that say down";
     }
     return failuresTolerated == 0
-        ? "the cluster stays available, but no voter may fail"
-        : "%d %s may fail"
-            .formatted(failuresTolerated, failuresTolerated == 1 ? "voter" : "voters");
+        ? "the store keeps serving, but a failure would stop it while TOLERATES is 0"
+        : "the store keeps serving, and tolerates %d %s at every step"
+            .formatted(failuresTolerated, failuresTolerated == 1 ? "failure" : "failures");
   }
 
   private static String names(List<String> members) {

@@ -45,7 +45,7 @@ final class RecoverCommand extends OperationCommand {
     @Option(
         names = "--bump-revision",
         paramLabel = "N",
-        description = "Raise the revision by N, so that none is used twice. Default: 1000000000.")
+        description = "Raise the revision by N, so that clients cannot mistake new revisions for lost ones. Their watches fail as compacted, and they must read their keys again. Default: 1000000000.")
     long bumpRevision = Api.DEFAULT_BUMP;
 
     @Option(

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The output of `recover`: what each volume and each schedule holds, and the ways back.
 ///
-/// @param advice which of them holds most, and the commands for each way
+/// @param advice which of them has the newest data, and the commands for each way
 record RecoveryView(
     String namespace,
     String name,
@@ -173,13 +173,13 @@ record RecoveryView(
       return lines;
     }
     lines.add(
-        "%s holds most: revision %d. Later writes would be lost, so first try to bring a quorum back."
+        "%s has the newest data: revision %d. Going on from it loses any later writes, so first try to bring a quorum back."
             .formatted(
                 best.filter(_ -> kept >= saved).map(Survivor::member).orElse("The newest backup"),
                 Math.max(kept, saved)));
     volumes.stream()
         .filter(each -> each.content() == null && !each.gone())
-        .forEach(each -> lines.add(each.member() + " was not read, and may hold more."));
+        .forEach(each -> lines.add(each.member() + " was not read, and may have newer data."));
     if (highestRevision > Math.max(kept, saved)) {
       lines.add("The operator has seen revision %d.".formatted(highestRevision));
     }

@@ -13,6 +13,7 @@ import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.model.OperationRequest;
+import io.kvorum.operator.model.Situation;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -90,15 +91,49 @@ public record StatusView(
       case HIBERNATED -> "all members are stopped, and their volumes are kept";
       case UNKNOWN -> "the operator cannot tell whether it is available";
       case UNAVAILABLE -> "no quorum" + membersDown(status);
-      default ->
-          status.failuresTolerated() == null
-              ? "it is not available yet"
-              : "%d of %d voters are healthy, and %s may fail"
-                  .formatted(
-                      status.readyReplicas(),
-                      status.votingReplicas(),
-                      status.failuresTolerated() == 0 ? "none" : status.failuresTolerated());
+      default -> tolerance(status);
     };
+  }
+
+  /// How many voters are healthy, and what the next failure would do.
+  private static String tolerance(StoreClusterStatus status) {
+    Integer tolerated = status.failuresTolerated();
+    if (tolerated == null) {
+      return "it is not available yet";
+    }
+    int healthy = Objects.requireNonNullElse(status.readyReplicas(), 0);
+    int voters = Objects.requireNonNullElse(status.votingReplicas(), 0);
+    Optional<String> restarting = restarting(status);
+    String effect;
+    if (tolerated > 0) {
+      effect = "the store tolerates %d %s".formatted(tolerated, tolerated == 1 ? "failure" : "failures");
+    } else if (healthy > Situation.quorum(voters)) {
+      effect = "too many share a node or zone, whose failure would stop the store";
+    } else if (restarting.isPresent()) {
+      effect = "until it is back, a failure would stop the store";
+    } else {
+      effect = "the next failure would stop the store";
+    }
+    return "%d of %d voters are healthy%s; %s"
+        .formatted(
+            healthy,
+            voters,
+            restarting.map(name -> " while " + name + " restarts").orElse(""),
+            effect);
+  }
+
+  private static Optional<String> restarting(StoreClusterStatus status) {
+    return members(status).stream()
+        .filter(member -> Boolean.TRUE.equals(member.restarting()))
+        .map(MemberStatus::name)
+        .findFirst();
+  }
+
+  /// Whether the quorum is lost only because the cluster is too small to spare a restarting member.
+  private static boolean restartsWithoutSpare(StoreClusterStatus status) {
+    return restarting(status).isPresent()
+        && Objects.requireNonNullElse(status.votingReplicas(), 0) <= 2
+        && !ConditionList.holds(status.conditions(), ConditionType.DEGRADED);
   }
 
   private static String membersDown(StoreClusterStatus status) {
@@ -131,7 +166,7 @@ public record StatusView(
       case HEALTHY ->
           status.standby() == null
               ? "nothing to do"
-              : "it is a standby at revision %d, %d behind; a StoreOperation of type CutOver opens it"
+              : "it is a standby at revision %d, %d behind its source; to let it take writes, create a StoreOperation of type CutOver"
                   .formatted(status.standby().revision(), status.standby().lagRevisions());
       case PROGRESSING -> nextWhileWaiting(status).orElse("wait for the operator to finish");
       case HIBERNATED ->
@@ -176,6 +211,9 @@ public record StatusView(
     if (isRecovering(status)) {
       return stall == null ? "wait for the recovery to finish" : "fix the problem below";
     }
+    if (restartsWithoutSpare(status)) {
+      return "wait for the restart to finish; only a cluster of three or more serves during one";
+    }
     return stall != null && stall != Reason.DATA_LOST && stall != Reason.NO_PROGRESS
         ? "fix the problem below; do not delete any volume"
         : stall == Reason.DATA_LOST
@@ -206,7 +244,8 @@ public record StatusView(
                 .or(() -> ifFalse(all, ConditionType.READY).filter(_ -> work.isEmpty())),
             work,
             ifFalse(all, ConditionType.AVAILABLE)
-                .filter(_ -> status.health() == Health.UNAVAILABLE && !isRecovering(status)),
+                .filter(_ -> status.health() == Health.UNAVAILABLE && !isRecovering(status))
+                .filter(_ -> !restartsWithoutSpare(status)),
             ConditionList.ifTrue(all, ConditionType.DATA_LOSS_POSSIBLE),
             ifFalse(all, ConditionType.SPREAD).filter(_ -> status.hasQuorum()),
             ifFalse(all, ConditionType.CERTIFICATES_READY));
@@ -271,6 +310,12 @@ public record StatusView(
     }
     if (member.healthy()) {
       return "healthy";
+    }
+    if (Boolean.TRUE.equals(member.restarting())) {
+      return "restarting";
+    }
+    if (member.role() == MemberStatus.Role.LEARNER && member.outageStartTime() == null) {
+      return "joining";
     }
     if (member.version() != null) {
       return "no leader";

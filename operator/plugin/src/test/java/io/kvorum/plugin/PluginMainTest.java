@@ -114,7 +114,7 @@ final class PluginMainTest {
   void status_usesNamespaceAndCredentialsOfTheKubeconfig() throws InterruptedException {
     assertThat(run("status").out())
         .startsWith(
-            "team/demo is Healthy: 1 of 1 voters are healthy, and none may fail. Next: nothing");
+            "team/demo is Healthy: 1 of 1 voters are healthy; the next failure would stop the store. Next: nothing");
     assertThat(server.getLastRequest().getHeader("Authorization")).isEqualTo("Bearer from-exec");
   }
 

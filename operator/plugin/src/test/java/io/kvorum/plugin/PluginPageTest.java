@@ -51,6 +51,9 @@ final class PluginPageTest {
           Map.entry("status healthy", () -> new Demo(THREE).status()),
           Map.entry("status working", () -> new Demo(THREE).replace("demo-2").after(1).status()),
           Map.entry(
+              "status restarting",
+              () -> new Demo(THREE).edit(THREE + ", config: {maxTxnOps: 256}").after(4).status()),
+          Map.entry(
               "status degraded", () -> new Demo(THREE).loseNodeOf("demo-3").after(90).status()),
           Map.entry(
               "status stalled", () -> new Demo(MANUAL).loseNodeOf("demo-3").after(720).status()),
@@ -100,12 +103,22 @@ final class PluginPageTest {
         .contains("Locked out: clients that do not log in as a user\n");
   }
 
+  @Test
+  void restartOfTheOnlyMember_asksForNoRepair() {
+    String one = "replicas: 1, version: 0.1.0";
+    Demo demo = new Demo(THREE).edit(one).after(60);
+
+    assertThat(demo.edit(one + ", config: {maxTxnOps: 256}").after(1).status())
+        .contains("is Unavailable", "Next: wait for the restart to finish")
+        .doesNotContain("kvorum recover");
+  }
+
   /// A formed cluster of three.
   private static final class Demo {
 
     private final ClusterSimulation world = new ClusterSimulation(3, false);
     private final StoreCluster cluster;
-    private final ClusterSettings settings;
+    private ClusterSettings settings;
 
     Demo(String spec) {
       cluster = cluster(spec);
@@ -123,6 +136,13 @@ final class PluginPageTest {
           """
               .formatted(spec),
           StoreCluster.class);
+    }
+
+    Demo edit(String spec) {
+      cluster.setSpec(cluster(spec).getSpec());
+      settings = ClusterSettings.of(cluster, PodPolicy.DEFAULT);
+      world.desired = settings.desired();
+      return this;
     }
 
     Demo replace(String member) {

@@ -69,19 +69,19 @@ final class RecoveryViewTest {
   @Test
   void laterTerm_beatsALongerLog() {
     assertThat(text(ID, volume("demo-1", ID, 6, 50_000), volume("demo-2", ID, 7, 49_000)))
-        .contains("demo-2 holds most", "--survivor demo-2");
+        .contains("demo-2 has the newest data", "--survivor demo-2");
   }
 
   @Test
   void unreadVolume_mayHoldMore() {
     assertThat(text(ID, volume("demo-1", ID, 7, 49_000), new Survivor("demo-2", null, "too slow")))
-        .contains("demo-2 was not read, and may hold more");
+        .contains("demo-2 was not read, and may have newer data");
   }
 
   @Test
   void backup_mayHoldMoreThanTheSurvivor() {
     assertThat(text(ID, volume("demo-1", ID, 7, 100)))
-        .contains("The newest backup holds most: revision 48000");
+        .contains("The newest backup has the newest data: revision 48000");
   }
 
   @Test

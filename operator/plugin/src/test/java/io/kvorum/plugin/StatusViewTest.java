@@ -8,6 +8,8 @@ import io.kvorum.crds.StoreCluster;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class StatusViewTest {
   @Test
@@ -42,6 +44,26 @@ final class StatusViewTest {
     assertThat(
             PlanCommand.noteOnObstacle(waiting("Degraded", "CannotStart", "Forming").getStatus()))
         .contains("The cluster is currently waiting: m");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "5, 5, 2, the store tolerates 2 failures",
+    "2, 2, 0, the next failure would stop the store",
+    "3, 3, 0, 'too many share a node or zone, whose failure would stop the store'"
+  })
+  void summary_saysWhatTheNextFailureWouldDo(int healthy, int voters, int spare, String effect) {
+    StoreCluster cluster =
+        Serialization.unmarshal(
+            """
+            metadata: {name: demo, namespace: default}
+            spec: {}
+            status: {health: Healthy, readyReplicas: %d, votingReplicas: %d, failuresTolerated: %d}
+            """
+                .formatted(healthy, voters, spare),
+            StoreCluster.class);
+
+    assertThat(StatusView.of(cluster, List.of()).summary()).endsWith("are healthy; " + effect);
   }
 
   private static String next(String health, String waitsFor) {
