@@ -73,7 +73,7 @@ export function Actions({
               </p>
               <div class="scroll" tabIndex={0} role="group" aria-label={words.step}>
                 <table>
-                  <Head names={[words.step, words.target, words.mayFail, words.why]} numeric={[2]} />
+                  <Head names={[words.step, words.target, words.failuresTolerated, words.why]} numeric={[2]} />
                   <tbody lang="en">
                     {data.steps?.map((step) => (
                       <tr>

@@ -29,9 +29,29 @@ function Health({ health = "Unknown" }: { health?: string }) {
   return <span class={"pill " + (tone ?? "")}>{t().health[health] ?? health}</span>;
 }
 
+const quorum = (voters: number) => Math.floor(voters / 2) + 1;
+
+/** How many voters are healthy, and what the next failure would do. */
+function outlook(healthy: number, voters: number, spare: number, restarting?: string): string {
+  const words = t();
+  const effect =
+    spare > 0
+      ? words.tolerates(spare)
+      : healthy > quorum(voters)
+        ? words.sharedFailureStops
+        : restarting
+          ? words.failureStopsMeanwhile
+          : words.nextFailureStops;
+  return words.healthyVoters(healthy, voters, restarting) + effect;
+}
+
+/** A member that is away as planned is not shown as down. */
+const isDown = (member: MemberStatus) => !member.healthy && !member.restarting;
+
 function tolerance({ status }: StoreCluster): string {
+  const restarting = status?.members?.find((member) => member.restarting)?.name;
   return status?.failuresTolerated !== undefined
-    ? t().tolerance(status.readyReplicas!, status.votingReplicas!, status.failuresTolerated)
+    ? outlook(status.readyReplicas!, status.votingReplicas!, status.failuresTolerated, restarting)
     : status?.health === "Hibernated"
       ? t().hibernated
       : status?.health === "Unavailable"
@@ -57,7 +77,7 @@ export function Clusters() {
                   words.namespace,
                   words.state,
                   words.members,
-                  words.whatMayFail,
+                  words.faultTolerance,
                   words.roles.Leader,
                   words.version,
                 ]}
@@ -80,7 +100,7 @@ export function Clusters() {
                           role="img"
                           aria-label={member.name}
                           title={member.name}
-                          class={"dot " + (!member.healthy ? "down" : member.role)}
+                          class={"dot " + (isDown(member) ? "down" : member.restarting ? "restarting" : member.role)}
                         />
                       ))}
                     </td>
@@ -184,10 +204,10 @@ function asStatus(member: Answer, all: Answer[]): MemberStatus {
 function unoperatedTolerance(members: MemberStatus[]): string {
   const voters = members.filter((member) => member.role !== "Learner");
   const healthy = voters.filter((member) => member.healthy).length;
-  const spare = healthy - (Math.floor(voters.length / 2) + 1);
+  const spare = healthy - quorum(voters.length);
   // The console may reach only some members, as through a port-forward.
   if (spare < 0 && members.some((member) => member.role === "Leader")) return t().partlyReached(healthy, voters.length);
-  return spare < 0 ? t().noQuorum : t().tolerance(healthy, voters.length, spare);
+  return spare < 0 ? t().noQuorum : outlook(healthy, voters.length, spare);
 }
 
 /** What the operator does, why, and what comes next. Its own sentences are in English. */
@@ -282,12 +302,19 @@ function Members({
           const lag = answer ? newest - answer.applied : 0;
           const votes = !joining;
           return (
-            <li key={member.name} class={joining ? "joining" : !member.healthy ? "down" : member.role}>
+            <li
+              key={member.name}
+              class={joining ? "joining" : isDown(member) ? "down" : member.restarting ? "restarting" : member.role}
+            >
               <div class="line">
                 <b>{member.name}</b>
                 <span class="role">
                   {member.role === "Leader" && <Icon name="leader" />}
-                  {votes && !member.healthy ? words.down : words.roles[member.role]}
+                  {votes && isDown(member)
+                    ? words.down
+                    : member.restarting
+                      ? words.restarting
+                      : words.roles[member.role]}
                 </span>
               </div>
               <div class="line dim">
@@ -305,7 +332,14 @@ function Members({
                   </>
                 ) : (
                   <span lang={member.message && "en"}>
-                    {member.message ?? (member.healthy ? "\u00a0" : joining ? words.starting : words.noAnswer)}
+                    {member.message ??
+                      (member.healthy
+                        ? "\u00a0"
+                        : member.restarting
+                          ? words.restartsAsPlanned
+                          : joining
+                            ? words.starting
+                            : words.noAnswer)}
                   </span>
                 )}
               </div>

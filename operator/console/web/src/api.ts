@@ -49,6 +49,7 @@ export interface MemberStatus {
   memberID?: string;
   role: string;
   healthy: boolean;
+  restarting?: boolean;
   message?: string;
   nodeName?: string;
   replacementTime?: string;

@@ -2,6 +2,7 @@
 import { signal } from "@preact/signals";
 
 const keys = (count: number, shown: string) => `${shown} ${count === 1 ? "key" : "keys"}`;
+const failures = (count: number) => `${count} ${count === 1 ? "failure" : "failures"}`;
 
 const en = {
   views: { overview: "Overview", keys: "Keys", changes: "Changes", usage: "Usage", leases: "Leases" },
@@ -64,19 +65,26 @@ const en = {
   namespace: "Namespace",
   state: "State",
   members: "Members",
-  whatMayFail: "What may fail",
+  faultTolerance: "Fault tolerance",
   version: "Version",
   health: {} as Record<string, string>,
   roles: { Leader: "Leader", Voter: "Follower", Learner: "Learner", None: "Not joined" } as Record<string, string>,
   changeTypes: {
+    BootstrapCluster: "Creating the cluster",
+    AdoptVolumes: "Starting from existing volumes",
+    RestoreCluster: "Restoring the cluster",
     AddMember: "Adding a member",
     RemoveMember: "Removing a member",
     ReplaceMember: "Replacing a member",
     UpdateMember: "Restarting a member",
     RecoverQuorum: "Recovering the quorum",
   } as Record<string, string>,
-  tolerance: (healthy: number, voters: number, spare: number) =>
-    `${healthy} of ${voters} voters ${healthy === 1 ? "is" : "are"} healthy, and ${spare || "none"} may fail`,
+  healthyVoters: (healthy: number, voters: number, restarting?: string) =>
+    `${healthy} of ${voters} voters ${healthy === 1 ? "is" : "are"} healthy${restarting ? ` while ${restarting} restarts` : ""}. `,
+  tolerates: (spare: number) => `The store tolerates ${failures(spare)}.`,
+  nextFailureStops: "The next failure would stop the store.",
+  failureStopsMeanwhile: "Until it is back, a failure would stop the store.",
+  sharedFailureStops: "Too many share a node or zone, whose failure would stop the store.",
   partlyReached: (reached: number, voters: number) =>
     `There is a leader, but only ${reached} of ${voters} voters answer the console`,
   hibernated: "All members are stopped, and their volumes are kept",
@@ -90,6 +98,8 @@ const en = {
   willReplace: (member: string) => `Unless ${member} returns, the operator replaces it`,
   operatorGoesOn: "The operator goes on by itself. You need not act.",
   down: "Down",
+  restarting: "Restarting",
+  restartsAsPlanned: "It restarts as planned",
   starting: "It is starting",
   noAnswer: "It does not answer",
   upToDate: "Up to date",
@@ -128,13 +138,13 @@ const en = {
     spare < 0
       ? "The cluster will be unavailable."
       : spare === 0
-        ? "The cluster stays available, but for a while no voter may fail."
-        : `The cluster stays available, and ${spare} may fail at any step.`,
+        ? "The store keeps serving, but for a while one failure would stop it."
+        : `The store keeps serving, and tolerates ${failures(spare)} at every step.`,
   volumesDeleted: (names: string) => `These volumes are deleted: ${names}.`,
   noVolumeDeleted: "No volume is deleted.",
   step: "Step",
   target: "Target",
-  mayFail: "May fail",
+  failuresTolerated: "Tolerates",
 
   key: "Key",
   keys: "Keys",
@@ -220,7 +230,7 @@ const en = {
   time: "Time",
   orRevision: "Or a revision",
   keptRevisions: (first: string, last: string) => `The store has revisions ${first} to ${last}.`,
-  clockPrecision: "It notes the time every ten seconds.",
+  clockPrecision: "Times are accurate to ten seconds.",
   noClock:
     "etcd does not record when a revision was written, so there are revisions here but no times. Kvorum has both.",
   after: "After",
@@ -316,7 +326,7 @@ const zh: typeof en = {
   namespace: "命名空间",
   state: "状态",
   members: "成员",
-  whatMayFail: "容错能力",
+  faultTolerance: "容错能力",
   version: "版本",
   health: {
     Healthy: "健康",
@@ -329,14 +339,21 @@ const zh: typeof en = {
   },
   roles: { Leader: "领导者", Voter: "跟随者", Learner: "学习者", None: "未加入" },
   changeTypes: {
+    BootstrapCluster: "正在创建集群",
+    AdoptVolumes: "正在从已有存储卷启动",
+    RestoreCluster: "正在恢复集群数据",
     AddMember: "正在添加成员",
     RemoveMember: "正在移除成员",
     ReplaceMember: "正在替换成员",
     UpdateMember: "正在重启成员",
     RecoverQuorum: "正在恢复法定人数",
   },
-  tolerance: (healthy, voters, spare) =>
-    `${voters} 个投票成员中有 ${healthy} 个健康，${spare ? `还可容忍 ${spare} 个故障` : "不能再有故障"}`,
+  healthyVoters: (healthy, voters, restarting) =>
+    `${restarting ? `${restarting} 正在重启，` : ""}${voters} 个投票成员中有 ${healthy} 个健康。`,
+  tolerates: (spare) => `存储可容忍 ${spare} 个故障。`,
+  nextFailureStops: "再发生一个故障，存储就会停止服务。",
+  failureStopsMeanwhile: "在它恢复之前，一旦发生故障，存储就会停止服务。",
+  sharedFailureStops: "过多成员位于同一节点或可用区，该处一旦故障，存储就会停止服务。",
   partlyReached: (reached, voters) => `已有领导者，但 ${voters} 个投票成员中只有 ${reached} 个响应控制台`,
   hibernated: "所有成员已停止，存储卷已保留",
   noQuorum: "未达到法定人数",
@@ -349,6 +366,8 @@ const zh: typeof en = {
   willReplace: (member) => `如果 ${member} 仍未恢复，Operator 将替换它：`,
   operatorGoesOn: "Operator 会自行继续，您无需操作。",
   down: "故障",
+  restarting: "重启中",
+  restartsAsPlanned: "正在按计划重启",
   starting: "正在启动",
   noAnswer: "没有响应",
   upToDate: "已同步",
@@ -386,13 +405,13 @@ const zh: typeof en = {
     spare < 0
       ? "集群将不可用。"
       : spare === 0
-        ? "集群保持可用，但有一段时间不能有投票成员故障。"
+        ? "存储会继续服务，但在一段时间内，一个故障就会使它停止。"
         : `集群保持可用，每一步都可容忍 ${spare} 个故障。`,
   volumesDeleted: (names) => `将删除这些存储卷：${names}。`,
   noVolumeDeleted: "不会删除存储卷。",
   step: "步骤",
   target: "对象",
-  mayFail: "可容忍故障",
+  failuresTolerated: "可容忍故障",
 
   key: "键",
   keys: "键数",
@@ -476,7 +495,7 @@ const zh: typeof en = {
   time: "时间",
   orRevision: "或修订版本",
   keptRevisions: (first, last) => `存储保留了修订版本 ${first} 至 ${last}。`,
-  clockPrecision: "它每十秒记录一次时间。",
+  clockPrecision: "时间精确到十秒。",
   noClock: "etcd 不记录修订版本的写入时间，因此这里只有修订版本，没有时间。Kvorum 两者都有。",
   after: "起点",
   upTo: "终点",

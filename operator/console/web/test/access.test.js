@@ -142,10 +142,10 @@ describe("three members without an operator", () => {
 
   test("the overview finds all members from one, and shows one that goes away", async (t) => {
     const page = await open(t, (await startConsole("--endpoints", store.url)).link);
-    await page.see("3 of 3 voters are healthy, and 1 may fail");
+    await page.see("3 of 3 voters are healthy. The store tolerates 1 failure.");
     await page.see("Leader", ".members");
     await store.members[2].stop();
-    await page.see("2 of 3 voters are healthy, and none may fail");
+    await page.see("2 of 3 voters are healthy. The next failure would stop the store.");
     await page.see("It does not answer");
     await page.inspect("endpoints");
   });

@@ -9,7 +9,7 @@ import { folder, open, startConsole, stopAll, until } from "./setup.js";
 
 const { NAMESPACE, KUBECTL } = process.env;
 const cluster = NAMESPACE + "/shown";
-const HEALTHY = "3 of 3 voters are healthy, and 1 may fail";
+const HEALTHY = "3 of 3 voters are healthy. The store tolerates 1 failure.";
 const kubectl = (...words) => execFileSync(KUBECTL, ["-n", NAMESPACE, ...words], { encoding: "utf8" });
 const get = (name) => JSON.parse(kubectl("get", name, "-o", "json"));
 const pidOf = (pod) => Number(get("pod/" + pod).status.containerStatuses[0].containerID.match(/\d+$/)[0]);
@@ -74,7 +74,7 @@ test("a lost member is seen down, and then replaced", async (t) => {
   const lost = get("kvc/shown").status.members.find((each) => each.role === "Voter").name;
   const pid = pidOf(lost);
   process.kill(pid, "SIGSTOP");
-  await page.see("2 of 3 voters are healthy, and none may fail");
+  await page.see("2 of 3 voters are healthy. The next failure would stop the store.");
   await card(page, lost).getByText("Down").waitFor();
   await page.inspect("degraded");
   await card(page, lost).getByRole("button", { name: "Replace" }).click();
