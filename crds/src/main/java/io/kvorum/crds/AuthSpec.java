@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
     message = "tenants need authentication; without it each could read the others' keys")
 public record AuthSpec(
     @Default("true")
-        @JsonPropertyDescription("Whether clients must authenticate. An edit restarts no member.")
+        @JsonPropertyDescription("Whether clients must log in. The default applies only if auth is set. An edit restarts no member.")
         Boolean enabled,
     @JsonPropertyDescription(
-            "Where root's password comes from. Changing the Secret changes the password. Default: it is generated, unless the store has a root that the operator does not manage. The Secret NAME-root has a managed password.")
+            "A Secret with the password that root should have. Changing the Secret changes the password. Default: the operator generates one, unless the store already has a root that the operator does not manage, as after an import. A password that the operator manages is also in the Secret NAME-root.")
         @Nullable SecretKeyRef rootPasswordSecretRef,
     @Size(max = 1000)
         @JsonPropertyDescription(

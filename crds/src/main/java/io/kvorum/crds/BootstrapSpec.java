@@ -43,7 +43,7 @@ public record BootstrapSpec(
       @Default("root")
           @Size(min = 1, max = 256)
           @JsonPropertyDescription(
-              "User of the source that the password is of. It needs the role root.")
+              "User with which the agents log in to the source. It needs the role root.")
           String username,
       @JsonPropertyDescription("The user's password.") @Nullable SecretKeyRef passwordSecretRef,
       @JsonPropertyDescription("CA certificates of the source. The default key is ca.crt.")
@@ -52,7 +52,7 @@ public record BootstrapSpec(
           @Nullable PemRef certSecretRef,
       @JsonPropertyDescription("Private key of the client certificate. The default key is tls.key.")
           @Nullable PemRef keySecretRef,
-      @JsonPropertyDescription("Customizes the Job that copies, and the agents that follow.")
+      @JsonPropertyDescription("Customizes the Job that copies the source's snapshot, and the agents, which are the Pods that copy its later writes.")
           @Nullable JobSpec job) {}
 
   /// A PEM file in a Secret of the same namespace.
@@ -109,7 +109,7 @@ public record BootstrapSpec(
           @Min(0)
           @Max(Api.LARGEST_BUMP)
           @JsonPropertyDescription(
-              "Raises the revision this far above all backups in the destination and marks it compacted, so that watchers start over. Use 1000000000 behind a kube-apiserver.")
+              "Keeps clients from trusting what they cached before the restore. The revision starts this far above all backups in the destination, and all earlier ones count as compacted. So a watch that resumes fails, and its client reads the keys again. Use 1000000000 behind a kube-apiserver.")
           Long bumpRevision,
       @JsonPropertyDescription("Customizes the Job that restores. Default: as in backupRef.")
           @Nullable JobSpec job) {}

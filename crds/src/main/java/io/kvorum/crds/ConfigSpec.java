@@ -48,7 +48,7 @@ public record ConfigSpec(
     @Min(1)
         @Max(1000)
         @JsonPropertyDescription(
-            "Upper limit for status.featureLevel. To keep a rollback possible, set it to the current level when you upgrade spec.version, and remove it afterwards. The engine Etcd ignores it. Default: no limit.")
+            "Keeps a rollback possible by limiting status.featureLevel, which otherwise rises after an upgrade and then shuts out older versions. Set it to the current level when you upgrade spec.version, and remove it afterwards. The engine Etcd ignores it. Default: no limit.")
         @Nullable Integer maxFeatureLevel,
     @JsonPropertyDescription(
             "What the members record in their audit log. Administration covers logins, users, roles, members, alarms, compactions, snapshots and each denied call. Writes adds each change of a key or a lease. It needs the engine Kvorum. Default: None.")

@@ -24,7 +24,7 @@ public record FailurePolicySpec(
         @Pattern(Api.DURATION)
         @Size(max = 28)
         @JsonPropertyDescription(
-            "How long a member waits for its node while that is cordoned, as during a drain. It is at least replaceAfter, which applies instead if the member holds up another drain or an edit.")
+            "How long the operator waits before it replaces a member whose node is cordoned, as during a drain. If the member's absence blocks another drain or an edit, the operator waits only for replaceAfter, and never for less.")
         String replaceAfterDrain,
     @Default("Replace")
         @JsonPropertyDescription(

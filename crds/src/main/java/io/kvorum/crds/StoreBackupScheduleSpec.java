@@ -42,7 +42,7 @@ public record StoreBackupScheduleSpec(
         Boolean paused,
     @Default("Immediate")
         @JsonPropertyDescription(
-            "Scheduled lets the first backup wait for the schedule, unless the cluster was restored or imported.")
+            "When the first backup is made. With Immediate it is made at once. With Scheduled the cluster has no backup until the first time in schedule, unless it was restored or imported.")
         FirstBackup firstBackup,
     @Default("{}") @JsonPropertyDescription("Saves the changes between full backups.")
         Deltas deltas,
@@ -55,7 +55,7 @@ public record StoreBackupScheduleSpec(
                 "has(self.keepLast) || has(self.maxAge) || (has(self.keep) && (has(self.keep.hourly) || has(self.keep.daily) || has(self.keep.weekly) || has(self.keep.monthly)))",
             message = "set at least one rule, or remove retention to get the default")
         @JsonPropertyDescription(
-            "Which full backups are kept. The newest and the newest verified one always are. Weekly and monthly rules keep no deltas.")
+            "Which full backups are kept. The newest one and the newest verified one are always kept. A backup that only a weekly or monthly rule keeps loses its deltas, so it restores only to its own revision.")
         Retention retention,
     @JsonPropertyDescription(
             "Gives up other timelines in the destination for this cluster's. The condition Ready names the values.")
@@ -112,10 +112,10 @@ public record StoreBackupScheduleSpec(
           @Size(max = 28)
           @ValidationRule(value = "self >= duration('10s')", message = "must be at least 10s")
           @JsonPropertyDescription(
-              "Time between deltas. While the revision does not change, it is at least an hour.")
+              "Time between deltas, and so about how long a span of writes you can lose if all volumes are lost. While nothing is written, deltas are at least an hour apart.")
           String interval,
       @Default("1Gi")
-          @JsonPropertyDescription("How much compacted history the members keep until it is saved.")
+          @JsonPropertyDescription("A delta needs every change since the last backup, so the members keep those changes even after a compaction, up to this size. Beyond it they drop them: the next backup is then a full one, and the revisions in between cannot be restored.")
           Quantity maxHeldHistory) {}
 
   /// How often the backups are verified.

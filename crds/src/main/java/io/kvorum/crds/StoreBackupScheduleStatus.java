@@ -24,7 +24,7 @@ public record StoreBackupScheduleStatus(
     @JsonPropertyDescription("Oldest revision that can be restored.") @Nullable Long oldestRevision,
     @JsonPropertyDescription("Time of that revision.") @Nullable Instant oldestTime,
     @JsonPropertyDescription(
-            "Number of revisions that are in no backup yet. It is updated twice a minute.")
+            "Number of revisions that are in no backup yet, and that a restore would therefore lose. It is updated twice a minute.")
         @Nullable Long unarchivedRevisions,
     @JsonPropertyDescription("Time at which the next full backup is due.")
         @Nullable Instant nextBackupTime,

@@ -34,7 +34,7 @@ public record StoreBackupSpec(
         BackupType type,
     @Default("Retain")
         @JsonPropertyDescription(
-            "What becomes of the backup's data when this object is deleted. Delete keeps it if any later delta needs it.")
+            "What becomes of the backup's data when this object is deleted. Even with Delete, the data stays if a later delta needs it.")
         DataPolicy whenDeleted,
     @Min(0)
         @Max(Integer.MAX_VALUE)

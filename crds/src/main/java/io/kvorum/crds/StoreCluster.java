@@ -34,6 +34,8 @@ import io.fabric8.kubernetes.model.annotation.Version;
     type = AdditionalPrinterColumn.Type.INTEGER)
 @AdditionalPrinterColumn(
     name = "Tolerates",
+    getDescription =
+        "Number of failures that the store would survive now. At 0 the next one can stop it.",
     jsonPath = ".status.failuresTolerated",
     type = AdditionalPrinterColumn.Type.INTEGER)
 @AdditionalPrinterColumn(
@@ -55,7 +57,9 @@ import io.fabric8.kubernetes.model.annotation.Version;
     type = AdditionalPrinterColumn.Type.STRING,
     priority = 1)
 @AdditionalPrinterColumn(
-    name = "Observed",
+    name = "Status-Age",
+    getDescription =
+        "Time since the operator last confirmed this row. It does so once a minute, so more than two minutes means that no operator is running.",
     jsonPath = ".status.observedTime",
     type = AdditionalPrinterColumn.Type.DATE)
 @AdditionalPrinterColumn(

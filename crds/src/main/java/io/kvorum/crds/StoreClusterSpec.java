@@ -99,7 +99,7 @@ public record StoreClusterSpec(
             "TLS settings. By default only traffic between members is encrypted.")
         TlsSpec tls,
     @JsonPropertyDescription(
-            "Authentication. Default: the operator leaves it as it is, which for a new cluster is off. The field cannot be removed while enabled is true.")
+            "Set this field, even to {}, to make clients log in. Without it the operator does not manage authentication: a new cluster admits everyone, and restored or imported data keeps its own setting. The field cannot be removed while enabled is true.")
         @Nullable AuthSpec auth,
     @Default("{}") @JsonPropertyDescription("Controls when the operator replaces a failed member.")
         FailurePolicySpec failurePolicy,

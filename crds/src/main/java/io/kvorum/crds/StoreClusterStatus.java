@@ -19,7 +19,7 @@ public record StoreClusterStatus(
             "Generation of the spec that this status describes. It is -1 until the operator has seen the object.")
         @Nullable Long observedGeneration,
     @JsonPropertyDescription(
-            "When the operator last confirmed this status. It does so once a minute.")
+            "When the operator last confirmed this status. It does so once a minute, so a status that is older than two minutes may be wrong. The column STATUS-AGE shows its age.")
         @Nullable Instant observedTime,
     @JsonPropertyDescription("The cluster's state in one word.") @Nullable Health health,
     @JsonPropertyDescription(
@@ -35,7 +35,7 @@ public record StoreClusterStatus(
     @JsonPropertyDescription("Number of voting members in the store's member list.")
         @Nullable Integer votingReplicas,
     @JsonPropertyDescription(
-            "Number of further members, nodes or zones that can fail or be drained before the cluster loses its quorum, whichever they are. It is not set without a quorum.")
+            "Number of failures that the store would survive now, whichever members, nodes or zones fail or are drained. At 0 the next one can stop it. It is not set without a quorum.")
         @Nullable Integer failuresTolerated,
     @LabelSelector @JsonPropertyDescription("Label selector of the members' Pods.")
         @Nullable String selector,
@@ -79,7 +79,7 @@ public record StoreClusterStatus(
       @Required @JsonPropertyDescription("Name of the member that is changed.") String member,
       @Required @JsonPropertyDescription("Time at which the change started.") Instant startTime,
       @Required @JsonPropertyDescription("Why it was started.") String cause,
-      @Required @JsonPropertyDescription("What the operator is doing or waiting for now.")
+      @Required @JsonPropertyDescription("How far the change is, and what it waits for.")
           String message) {}
 
   /// A replacement of a member.
@@ -100,7 +100,7 @@ public record StoreClusterStatus(
       @Required
           @JsonPropertyDescription("Revisions that the source was ahead when it was last asked.")
           long lagRevisions,
-      @JsonPropertyDescription("Seconds since time.") @Nullable Long lagSeconds,
+      @JsonPropertyDescription("How many seconds the standby is behind: the age of the field time.") @Nullable Long lagSeconds,
       @Required @JsonPropertyDescription("Version of the source; empty until it has answered.")
           String sourceVersion,
       @Required @JsonPropertyDescription("Whether the source has authentication enabled.")
@@ -109,7 +109,7 @@ public record StoreClusterStatus(
           @Nullable List<String> sourceTenants,
       @Required
           @JsonPropertyDescription(
-              "Number of the source's alarms, without the fence of this standby.")
+              "Number of the source's alarms. The one that a cut-over raises to stop its writes is not counted.")
           int sourceAlarms,
       @JsonPropertyDescription("Number of voting members of the source.") int sourceVoters,
       @JsonPropertyDescription(

@@ -120,7 +120,7 @@ public record StoreOperationSpec(
           @Min(0)
           @Max(Api.LARGEST_BUMP)
           @JsonPropertyDescription(
-              "Raises the revision by this much and marks it compacted, so that no revision is used twice. 0 turns that off.")
+              "Keeps clients from trusting cached writes that the recovery has lost. The revision rises by this much, and all earlier ones count as compacted. So a watch that resumes fails, and its client reads the keys again. 0 turns that off.")
           Long bumpRevision,
       @Default("IfConfigured")
           @JsonPropertyDescription(
@@ -165,7 +165,7 @@ public record StoreOperationSpec(
       @Size(max = 253)
           @Pattern(Api.OBJECT_NAME)
           @JsonPropertyDescription(
-              "A kept volume of this cluster. One that a restore has replaced undoes that restore.")
+              "Restores from a PersistentVolumeClaim that this cluster has kept. To undo a restore, name one of the claims that it replaced.")
           @Nullable String claimName,
       @Default("false")
           @JsonPropertyDescription(
@@ -185,23 +185,23 @@ public record StoreOperationSpec(
   public record CutOver(
       @Required
           @JsonPropertyDescription(
-              "Alarm raises the alarm CORRUPT in the source, which then rejects all writes. None promotes the standby if its source does not answer; shut the source down first, or you risk split brain.")
+              "How the source is kept from taking writes that the new cluster would miss. Alarm raises the alarm CORRUPT in the source, which then rejects all writes; its data is not harmed. None promotes the standby if its source does not answer; shut the source down first, or you risk split brain.")
           Fence fence,
       @Default("10s")
           @Pattern(Api.DURATION)
           @Size(max = 28)
           @JsonPropertyDescription(
-              "The cut-over is rolled back if the standby is not open this long after the fence.")
+              "The longest pause of writes that you accept. If the standby does not take writes this long after the source was fenced, the cut-over is rolled back and the source takes them again.")
           String maxPause,
       @JsonPropertyDescription(
-              "A Service in this namespace that selects the new members afterwards.")
+              "The Service through which clients reach the source, in this namespace. The cut-over points it at the new members.")
           @Nullable ObjectRef serviceRef,
       @JsonPropertyDescription(
               "The source's StatefulSet in this namespace. It is scaled to 0 afterwards, which moves the open connections.")
           @Nullable ObjectRef statefulSetRef,
       @Size(max = 32)
           @JsonPropertyDescription(
-              "The risks that the preflight check only warns of. kubectl kvorum preflight names them. SplitBrain lets fence None go on without asking the source.")
+              "Risks that you accept. The preflight check then only warns of them, instead of rejecting the cut-over. kubectl kvorum preflight prints the name to list for each. SplitBrain lets fence None go on without asking the source.")
           @Nullable Set<CutOverRisk> accept)
       implements Parameters {
     public boolean accepts(CutOverRisk risk) {

@@ -125,7 +125,7 @@ public record StoreUserSpec(
               value = "self >= oldSelf",
               message = "cannot be lowered; that would make old certificates valid again")
           @JsonPropertyDescription(
-              "Raise it to get new credentials. They have a user of their own, named USERNAME~ROTATION, so that the old ones can go on working. To revoke the old ones at once, also set overlap to 0s. With another CA, a certificate is valid for any later StoreUser with the same username and rotation, so never use a rotation again.")
+              "Raise it to get new credentials. They have a user of their own, named USERNAME~ROTATION, so that the old ones can go on working during overlap. To revoke the old ones at once, also set overlap to 0s. If you delete and recreate a StoreUser, start it at a higher rotation: a certificate from a CA other than the operator's would otherwise be valid again.")
           Integer rotation,
       @Default("24h")
           @Pattern(Api.DURATION)

@@ -21,7 +21,7 @@ public record StoreUserStatus(
     @JsonPropertyDescription("Name of the Secret for applications.") @Nullable String secretName,
     @JsonPropertyDescription("Users of earlier rotations whose credentials still work.")
         @Nullable List<String> previousUsernames,
-    @JsonPropertyDescription("When the operator revokes those.")
+    @JsonPropertyDescription("When the operator revokes the credentials of earlier rotations.")
         @Nullable Instant previousExpirationTime,
     @JsonPropertyDescription("Number of keys under a tenant's prefix.") @Nullable Long keys,
     @JsonPropertyDescription(

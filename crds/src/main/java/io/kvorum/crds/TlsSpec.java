@@ -117,10 +117,10 @@ public record TlsSpec(
               "Whether clients must present a certificate, may, or are not asked for one. It has no effect when source is None.")
           ClientAuth clientAuth,
       @JsonPropertyDescription(
-              "Secret whose key ca.crt holds the CAs of clients. Members then admit no client of their own CA. It needs the engine Kvorum and peer TLS. Default: the ca.crt of the source.")
+              "Secret whose key ca.crt holds the CAs that sign the clients' certificates. Members then admit only those clients, and not the ones with a certificate from the members' own CA. It needs the engine Kvorum and peer TLS. Default: the ca.crt of the source.")
           @Nullable ObjectRef clientCASecretRef,
       @JsonPropertyDescription(
-              "What members do with a certificate of another CA. Serve: they present it when it arrives. HoldBack: they present the old one during caOverlap, so applications that trust only the new CA cannot connect. Default: Serve.")
+              "What members do when their renewed certificate comes from a new CA. Serve: they present it at once, so applications that trust only the old CA cannot connect. HoldBack: they present the old one during caOverlap, so applications that trust only the new CA cannot connect. Default: Serve.")
           @Nullable NewIssuer newIssuer,
       @Default("168h")
           @Pattern(Api.DURATION)
