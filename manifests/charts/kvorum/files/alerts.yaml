@@ -150,7 +150,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: No member has a leader.
-          description: 'No member of {{ $labels.namespace }}/{{ $labels.name }} has a leader.'
+          description: '{{ $labels.namespace }}/{{ $labels.name }} cannot serve writes or linearizable reads, because none of its members has a leader.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumnoleader
 
       - alert: KvorumMemberPartitioned
@@ -430,7 +430,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: A backup schedule is not ready.
-          description: 'StoreBackupSchedule {{ $labels.namespace }}/{{ $labels.schedule }} has not been ready for 30 minutes. Its condition Ready says why.'
+          description: 'StoreBackupSchedule {{ $labels.namespace }}/{{ $labels.schedule }} has not been ready for 30 minutes, so recent writes may be in no backup. Its condition Ready says why.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumbackupfailing
 
       - alert: KvorumBackupOverdue
@@ -441,7 +441,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: A backup is more than an hour late.
-          description: 'A backup of {{ $labels.namespace }}/{{ $labels.name }} by the schedule {{ $labels.schedule }} was due {{ $value | humanizeDuration }} ago.'
+          description: 'A backup of {{ $labels.namespace }}/{{ $labels.name }} by the schedule {{ $labels.schedule }} was due {{ $value | humanizeDuration }} ago. A restore would lose all writes since the last backup.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumbackupoverdue
 
       - alert: KvorumBackupNotVerified

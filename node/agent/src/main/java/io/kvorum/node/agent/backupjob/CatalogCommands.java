@@ -136,7 +136,9 @@ final class CatalogCommands {
       }
       var report = new ArchiveReport();
       report.put("clusterID", directory.clusterId());
-      report.say((held ? "Released the hold of " : "The store has no hold for ") + directory.uri());
+      report.say(
+          "The store %s history for deltas to %s"
+              .formatted(held ? "no longer keeps" : "was keeping no", directory.uri()));
       return report;
     }
   }

@@ -46,8 +46,7 @@ public final class ArchiveDriver {
   public static void reportBroken(Hold hold, MemberCounters counters) {
     counters.holdsBroken.increment();
     LOG.warn(
-        "the hold of archive {} from revision {} is broken: it kept more than its {} bytes, or more"
-            + " than the disk has free; the archive's next backup will be a full one",
+        "the next backup to archive {} will be a full one: the history that was kept for its next delta, from revision {}, took more than its {} bytes or than the disk has free, and was dropped",
         hold.archive(),
         hold.firstRevision(),
         hold.maxBytes());

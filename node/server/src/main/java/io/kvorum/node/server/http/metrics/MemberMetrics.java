@@ -291,7 +291,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
     statusGauge("kvorum_raft_applied_index", "Last entry applied.", Summary::appliedIndex);
     statusGauge(
         "kvorum_unarchived_revisions",
-        "Revisions that the oldest hold of an archive waits for.",
+        "Revisions that the store keeps because a backup archive has not saved them yet.",
         Summary::unarchivedRevisions);
     statusGauge("kvorum_held_bytes", "Compacted history kept for archives.", Summary::heldBytes);
     statusGauge("kvorum_live_bytes", "Size of the store without its history.", Summary::liveBytes);
@@ -325,7 +325,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         "Linearizable reads that waited more than 500 ms for the read index.",
         c -> c.readsSlow);
     total("etcd_server_read_indexes_failed_total", "Reads that failed.", c -> c.readsFailed);
-    total("kvorum_holds_broken_total", "Holds that kept too much.", c -> c.holdsBroken);
+    total("kvorum_holds_broken_total", "Times that history which was kept for the next delta backup grew too large and was dropped.", c -> c.holdsBroken);
     registerDurations();
     total("etcd_debugging_server_lease_expired_total", "Leases expired.", c -> c.leasesExpired);
     total("etcd_debugging_lease_granted_total", "Leases granted.", c -> c.leasesGranted);
