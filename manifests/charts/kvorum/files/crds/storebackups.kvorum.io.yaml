@@ -333,7 +333,8 @@ spec:
               whenDeleted:
                 default: Retain
                 description: What becomes of the backup's data when this object is
-                  deleted. Delete keeps it if any later delta needs it.
+                  deleted. Even with Delete, the data stays if a later delta needs
+                  it.
                 enum:
                 - Retain
                 - Delete

@@ -25,7 +25,9 @@ spec:
     - jsonPath: .spec.replicas
       name: Desired
       type: integer
-    - jsonPath: .status.failuresTolerated
+    - description: Number of failures that the store would survive now. At 0 the next
+        one can stop it.
+      jsonPath: .status.failuresTolerated
       name: Tolerates
       type: integer
     - jsonPath: .status.leader
@@ -42,8 +44,10 @@ spec:
       name: Message
       priority: 1
       type: string
-    - jsonPath: .status.observedTime
-      name: Observed
+    - description: Time since the operator last confirmed this row. It does so once
+        a minute, so more than two minutes means that no operator is running.
+      jsonPath: .status.observedTime
+      name: Status-Age
       type: date
     - jsonPath: .metadata.creationTimestamp
       name: Age
@@ -58,20 +62,22 @@ spec:
             description: Desired state of the cluster.
             properties:
               auth:
-                description: 'Authentication. Default: the operator leaves it as it
-                  is, which for a new cluster is off. The field cannot be removed
-                  while enabled is true.'
+                description: 'Set this field, even to {}, to make clients log in.
+                  Without it the operator does not manage authentication: a new cluster
+                  admits everyone, and restored or imported data keeps its own setting.
+                  The field cannot be removed while enabled is true.'
                 properties:
                   enabled:
                     default: true
-                    description: Whether clients must authenticate. An edit restarts
-                      no member.
+                    description: Whether clients must log in. The default applies
+                      only if auth is set. An edit restarts no member.
                     type: boolean
                   rootPasswordSecretRef:
-                    description: 'Where root''s password comes from. Changing the
-                      Secret changes the password. Default: it is generated, unless
-                      the store has a root that the operator does not manage. The
-                      Secret NAME-root has a managed password.'
+                    description: 'A Secret with the password that root should have.
+                      Changing the Secret changes the password. Default: the operator
+                      generates one, unless the store already has a root that the
+                      operator does not manage, as after an import. A password that
+                      the operator manages is also in the Secret NAME-root.'
                     properties:
                       key:
                         default: password
@@ -177,8 +183,8 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       job:
-                        description: Customizes the Job that copies, and the agents
-                          that follow.
+                        description: Customizes the Job that copies the source's snapshot,
+                          and the agents, which are the Pods that copy its later writes.
                         properties:
                           activeDeadlineSeconds:
                             description: 'Seconds after which an unfinished Job fails.
@@ -332,8 +338,8 @@ spec:
                         type: object
                       username:
                         default: root
-                        description: User of the source that the password is of. It
-                          needs the role root.
+                        description: User with which the agents log in to the source.
+                          It needs the role root.
                         maxLength: 256
                         minLength: 1
                         type: string
@@ -377,9 +383,11 @@ spec:
                         type: object
                       bumpRevision:
                         default: 0
-                        description: Raises the revision this far above all backups
-                          in the destination and marks it compacted, so that watchers
-                          start over. Use 1000000000 behind a kube-apiserver.
+                        description: Keeps clients from trusting what they cached
+                          before the restore. The revision starts this far above all
+                          backups in the destination, and all earlier ones count as
+                          compacted. So a watch that resumes fails, and its client
+                          reads the keys again. Use 1000000000 behind a kube-apiserver.
                         format: int64
                         maximum: 1.0E15
                         minimum: 0.0
@@ -768,8 +776,9 @@ spec:
                     - message: must be at least 1ms
                       rule: self >= duration('1ms')
                   maxFeatureLevel:
-                    description: 'Upper limit for status.featureLevel. To keep a rollback
-                      possible, set it to the current level when you upgrade spec.version,
+                    description: 'Keeps a rollback possible by limiting status.featureLevel,
+                      which otherwise rises after an upgrade and then shuts out older
+                      versions. Set it to the current level when you upgrade spec.version,
                       and remove it afterwards. The engine Etcd ignores it. Default:
                       no limit.'
                     format: int32
@@ -878,9 +887,10 @@ spec:
                     type: string
                   replaceAfterDrain:
                     default: 2h
-                    description: How long a member waits for its node while that is
-                      cordoned, as during a drain. It is at least replaceAfter, which
-                      applies instead if the member holds up another drain or an edit.
+                    description: How long the operator waits before it replaces a
+                      member whose node is cordoned, as during a drain. If the member's
+                      absence blocks another drain or an edit, the operator waits
+                      only for replaceAfter, and never for less.
                     format: duration
                     maxLength: 28
                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
@@ -1441,9 +1451,11 @@ spec:
                         - None
                         type: string
                       clientCASecretRef:
-                        description: 'Secret whose key ca.crt holds the CAs of clients.
-                          Members then admit no client of their own CA. It needs the
-                          engine Kvorum and peer TLS. Default: the ca.crt of the source.'
+                        description: 'Secret whose key ca.crt holds the CAs that sign
+                          the clients'' certificates. Members then admit only those
+                          clients, and not the ones with a certificate from the members''
+                          own CA. It needs the engine Kvorum and peer TLS. Default:
+                          the ca.crt of the source.'
                         properties:
                           name:
                             description: Name of the object.
@@ -1494,10 +1506,12 @@ spec:
                         - name
                         type: object
                       newIssuer:
-                        description: 'What members do with a certificate of another
-                          CA. Serve: they present it when it arrives. HoldBack: they
-                          present the old one during caOverlap, so applications that
-                          trust only the new CA cannot connect. Default: Serve.'
+                        description: 'What members do when their renewed certificate
+                          comes from a new CA. Serve: they present it at once, so
+                          applications that trust only the old CA cannot connect.
+                          HoldBack: they present the old one during caOverlap, so
+                          applications that trust only the new CA cannot connect.
+                          Default: Serve.'
                         enum:
                         - Serve
                         - HoldBack
@@ -1676,7 +1690,7 @@ spec:
                     description: Name of the member that is changed.
                     type: string
                   message:
-                    description: What the operator is doing or waiting for now.
+                    description: How far the change is, and what it waits for.
                     type: string
                   startTime:
                     description: Time at which the change started.
@@ -1743,9 +1757,9 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               failuresTolerated:
-                description: Number of further members, nodes or zones that can fail
-                  or be drained before the cluster loses its quorum, whichever they
-                  are. It is not set without a quorum.
+                description: Number of failures that the store would survive now,
+                  whichever members, nodes or zones fail or are drained. At 0 the
+                  next one can stop it. It is not set without a quorum.
                 format: int32
                 type: integer
               featureLevel:
@@ -1828,6 +1842,10 @@ spec:
                         unless it returns. It is not set if no replacement is planned.
                       format: date-time
                       type: string
+                    restarting:
+                      description: True while the member is away for a planned restart,
+                        and nothing has gone wrong with it.
+                      type: boolean
                     role:
                       description: None means that the member has not joined yet or
                         has left.
@@ -1856,7 +1874,8 @@ spec:
                 type: integer
               observedTime:
                 description: When the operator last confirmed this status. It does
-                  so once a minute.
+                  so once a minute, so a status that is older than two minutes may
+                  be wrong. The column STATUS-AGE shows its age.
                 format: date-time
                 type: string
               readyReplicas:
@@ -1922,7 +1941,8 @@ spec:
                     format: int64
                     type: integer
                   lagSeconds:
-                    description: Seconds since time.
+                    description: 'How many seconds the standby is behind: the age
+                      of the field time.'
                     format: int64
                     type: integer
                   revision:
@@ -1931,8 +1951,8 @@ spec:
                     format: int64
                     type: integer
                   sourceAlarms:
-                    description: Number of the source's alarms, without the fence
-                      of this standby.
+                    description: Number of the source's alarms. The one that a cut-over
+                      raises to stop its writes is not counted.
                     format: int32
                     type: integer
                   sourceAuthEnabled:

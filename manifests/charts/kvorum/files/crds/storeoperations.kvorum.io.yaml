@@ -63,9 +63,10 @@ spec:
                 description: Parameters for type CutOver.
                 properties:
                   accept:
-                    description: The risks that the preflight check only warns of.
-                      kubectl kvorum preflight names them. SplitBrain lets fence None
-                      go on without asking the source.
+                    description: Risks that you accept. The preflight check then only
+                      warns of them, instead of rejecting the cut-over. kubectl kvorum
+                      preflight prints the name to list for each. SplitBrain lets
+                      fence None go on without asking the source.
                     items:
                       enum:
                       - SplitBrain
@@ -78,25 +79,28 @@ spec:
                     type: array
                     x-kubernetes-list-type: set
                   fence:
-                    description: Alarm raises the alarm CORRUPT in the source, which
-                      then rejects all writes. None promotes the standby if its source
-                      does not answer; shut the source down first, or you risk split
-                      brain.
+                    description: How the source is kept from taking writes that the
+                      new cluster would miss. Alarm raises the alarm CORRUPT in the
+                      source, which then rejects all writes; its data is not harmed.
+                      None promotes the standby if its source does not answer; shut
+                      the source down first, or you risk split brain.
                     enum:
                     - Alarm
                     - None
                     type: string
                   maxPause:
                     default: 10s
-                    description: The cut-over is rolled back if the standby is not
-                      open this long after the fence.
+                    description: The longest pause of writes that you accept. If the
+                      standby does not take writes this long after the source was
+                      fenced, the cut-over is rolled back and the source takes them
+                      again.
                     format: duration
                     maxLength: 28
                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                     type: string
                   serviceRef:
-                    description: A Service in this namespace that selects the new
-                      members afterwards.
+                    description: The Service through which clients reach the source,
+                      in this namespace. The cut-over points it at the new members.
                     properties:
                       name:
                         description: Name of the object.
@@ -136,8 +140,10 @@ spec:
                 properties:
                   bumpRevision:
                     default: 1000000000
-                    description: Raises the revision by this much and marks it compacted,
-                      so that no revision is used twice. 0 turns that off.
+                    description: Keeps clients from trusting cached writes that the
+                      recovery has lost. The revision rises by this much, and all
+                      earlier ones count as compacted. So a watch that resumes fails,
+                      and its client reads the keys again. 0 turns that off.
                     format: int64
                     maximum: 1.0E15
                     minimum: 0.0
@@ -465,8 +471,9 @@ spec:
                     - name
                     type: object
                   claimName:
-                    description: A kept volume of this cluster. One that a restore
-                      has replaced undoes that restore.
+                    description: Restores from a PersistentVolumeClaim that this cluster
+                      has kept. To undo a restore, name one of the claims that it
+                      replaced.
                     maxLength: 253
                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     type: string

@@ -103,12 +103,12 @@ spec:
                     type: object
                   rotation:
                     default: 0
-                    description: Raise it to get new credentials. They have a user
+                    description: 'Raise it to get new credentials. They have a user
                       of their own, named USERNAME~ROTATION, so that the old ones
-                      can go on working. To revoke the old ones at once, also set
-                      overlap to 0s. With another CA, a certificate is valid for any
-                      later StoreUser with the same username and rotation, so never
-                      use a rotation again.
+                      can go on working during overlap. To revoke the old ones at
+                      once, also set overlap to 0s. If you delete and recreate a StoreUser,
+                      start it at a higher rotation: a certificate from a CA other
+                      than the operator''s would otherwise be valid again.'
                     format: int32
                     maximum: 9.9999999E7
                     minimum: 0.0
@@ -291,7 +291,8 @@ spec:
                 format: int64
                 type: integer
               previousExpirationTime:
-                description: When the operator revokes those.
+                description: When the operator revokes the credentials of earlier
+                  rotations.
                 format: date-time
                 type: string
               previousUsernames:
