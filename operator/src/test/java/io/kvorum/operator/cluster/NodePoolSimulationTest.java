@@ -98,7 +98,7 @@ final class NodePoolSimulationTest {
     runFor(Duration.ofMinutes(30));
 
     assertThat(sim.members()).filteredOn(FIRST::contains).hasSize(2);
-    assertThat(last.reason()).endsWith("is not ready");
+    assertThat(last.reason()).isEqualTo("waiting for the Pod of demo-4 to be ready");
   }
 
   @Test
