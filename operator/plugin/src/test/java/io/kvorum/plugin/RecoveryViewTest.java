@@ -25,8 +25,8 @@ final class RecoveryViewTest {
   private static final StoreCluster DOWN =
       Serialization.unmarshal(
           """
-          metadata: {name: demo, namespace: default}
-          status: {clusterID: 3f9c2a, members: [{name: demo-1}, {name: demo-2}, {name: demo-3}]}
+          metadata: {name: orders, namespace: shop}
+          status: {clusterID: 3f9c2a, members: [{name: orders-1}, {name: orders-2}, {name: orders-3}]}
           """,
           StoreCluster.class);
 
@@ -54,39 +54,39 @@ final class RecoveryViewTest {
   @Test
   void page_showsWhatThePluginPrints() throws IOException {
     String printed =
-        text(ID, volume("demo-1", ID, 7, 48_112), Survivor.gone("demo-2"), Survivor.gone("demo-3"));
+        text(ID, volume("orders-1", ID, 7, 48_112), Survivor.gone("orders-2"), Survivor.gone("orders-3"));
     Path page = ProjectRoot.find().resolve("docs/run/quorum-loss.md");
-    String command = "$ kubectl kvorum recover demo\n";
+    String command = "$ kubectl kvorum recover orders\n";
     assertThat(page).content().contains(command);
     Golden.file(
         page,
         Files.readString(page)
             .replaceFirst(
-                "(?s)\\$ kubectl kvorum recover demo\n.*?```",
+                "(?s)\\$ kubectl kvorum recover orders\n.*?```",
                 Matcher.quoteReplacement(command + printed + "```")));
   }
 
   @Test
   void laterTerm_beatsALongerLog() {
-    assertThat(text(ID, volume("demo-1", ID, 6, 50_000), volume("demo-2", ID, 7, 49_000)))
-        .contains("demo-2 holds most", "--survivor demo-2");
+    assertThat(text(ID, volume("orders-1", ID, 6, 50_000), volume("orders-2", ID, 7, 49_000)))
+        .contains("orders-2 has the newest data", "--survivor orders-2");
   }
 
   @Test
   void unreadVolume_mayHoldMore() {
-    assertThat(text(ID, volume("demo-1", ID, 7, 49_000), new Survivor("demo-2", null, "too slow")))
-        .contains("demo-2 was not read, and may hold more");
+    assertThat(text(ID, volume("orders-1", ID, 7, 49_000), new Survivor("orders-2", null, "too slow")))
+        .contains("orders-2 was not read, and may have newer data");
   }
 
   @Test
   void backup_mayHoldMoreThanTheSurvivor() {
-    assertThat(text(ID, volume("demo-1", ID, 7, 100)))
-        .contains("The newest backup holds most: revision 48000");
+    assertThat(text(ID, volume("orders-1", ID, 7, 100)))
+        .contains("The newest backup has the newest data: revision 48000");
   }
 
   @Test
   void dataOfOtherClustersAndFormerMembers_isNeverAdvised() {
-    assertThat(text("other", volume("demo-1", "other", 9, 90_000), volume("demo-9", ID, 9, 90_000)))
+    assertThat(text("other", volume("orders-1", "other", 9, 90_000), volume("orders-9", ID, 9, 90_000)))
         .contains("it holds the data of cluster other", "it is no longer a member")
         .doesNotContain("--survivor", "schedule/daily");
   }

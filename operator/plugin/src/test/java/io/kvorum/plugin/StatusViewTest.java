@@ -85,6 +85,26 @@ final class StatusViewTest {
             List.of(Serialization.unmarshal(object.formatted("app", user), StoreUser.class)));
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "5, 5, 2, the store tolerates 2 failures",
+    "2, 2, 0, the next failure would stop the store",
+    "3, 3, 0, 'too many share a node or zone, whose failure would stop the store'"
+  })
+  void summary_saysWhatTheNextFailureWouldDo(int healthy, int voters, int spare, String effect) {
+    StoreCluster cluster =
+        Serialization.unmarshal(
+            """
+            metadata: {name: demo, namespace: default}
+            spec: {}
+            status: {health: Healthy, readyReplicas: %d, votingReplicas: %d, failuresTolerated: %d}
+            """
+                .formatted(healthy, voters, spare),
+            StoreCluster.class);
+
+    assertThat(StatusView.of(cluster, List.of()).summary()).endsWith("are healthy; " + effect);
+  }
+
   private static String next(String health, String waitsFor) {
     return StatusView.of(waiting(health, waitsFor, "Forming"), List.of()).next();
   }
