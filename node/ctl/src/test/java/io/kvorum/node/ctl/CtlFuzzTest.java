@@ -57,7 +57,7 @@ final class CtlFuzzTest extends FuzzTarget {
     Method compare = method("node.ctl.v3.CompareParser", "parse", String.class);
     Method operation = method("node.ctl.v3.TxnCommand", "operation", String.class);
     Method ancestor = method("node.backup.catalog.Ancestor", "parse", String.class);
-    Method bucket = method("node.backup.destination.S3Address", "parse", String.class);
+    Method bucket = method("node.backup.destination.BucketAddress", "parse", String.class);
     return List.of(
         line(text -> commands.parse(ShellWords.split(text)))
             .seeds(

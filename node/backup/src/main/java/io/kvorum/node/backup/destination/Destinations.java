@@ -15,8 +15,8 @@ public final class Destinations {
   /// @throws IllegalArgumentException if the address or an option is wrong
   public static Destination open(String uri, S3Options options) {
     // Only its own branch loads a cloud's library.
-    if (uri.startsWith(S3Address.SCHEME)) {
-      return S3Destination.open(S3Address.parse(uri), options);
+    if (uri.startsWith(BucketAddress.SCHEME)) {
+      return S3Destination.open(BucketAddress.parse(uri), options);
     }
     if (uri.startsWith(AzureAddress.SCHEME)) {
       return AzureDestination.open(AzureAddress.parse(uri));

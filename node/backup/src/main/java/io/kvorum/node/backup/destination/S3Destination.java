@@ -35,7 +35,7 @@ final class S3Destination implements Destination {
   private final AtomicBoolean conditionalWrites = new AtomicBoolean(true);
 
   S3Destination(
-      S3Address address,
+      BucketAddress address,
       S3Options options,
       AwsCredentialsProvider credentials,
       S3Attempts.Timing timing) {
@@ -44,7 +44,7 @@ final class S3Destination implements Destination {
     this.kmsKeyId = options.kmsKeyId();
   }
 
-  static Destination open(S3Address address, S3Options options) {
+  static Destination open(BucketAddress address, S3Options options) {
     return new S3Destination(
         address, options, DefaultCredentialsProvider.builder().build(), S3Attempts.Timing.DEFAULT);
   }

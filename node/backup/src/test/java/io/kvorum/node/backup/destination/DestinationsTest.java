@@ -12,9 +12,9 @@ final class DestinationsTest {
   @Test
   void spellingsOfOnePlace_giveOneAddress() {
     for (String uri : List.of("s3://b/p/q", "s3://b/p/q/", "s3://b//p/q//")) {
-      assertThat(S3Address.parse(uri).uri("a")).isEqualTo("s3://b/p/q/a");
+      assertThat(BucketAddress.parse(uri).uri("a")).isEqualTo("s3://b/p/q/a");
     }
-    assertThat(S3Address.parse("s3://b/").uri("")).isEqualTo("s3://b");
+    assertThat(BucketAddress.parse("s3://b/").uri("")).isEqualTo("s3://b");
     for (String uri : List.of("azure://acme/safe/p/q", "azure://acme/safe//p/q//")) {
       assertThat(AzureAddress.parse(uri).uri("a")).isEqualTo("azure://acme/safe/p/q/a");
     }

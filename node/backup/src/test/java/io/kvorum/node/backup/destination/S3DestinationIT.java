@@ -307,7 +307,7 @@ final class S3DestinationIT {
 
       assertThat(
               listing(
-                  new S3Destination(S3Address.parse("s3://b"), there, () -> credentials, hasty)))
+                  new S3Destination(BucketAddress.parse("s3://b"), there, () -> credentials, hasty)))
           .startsWith("UNAVAILABLE")
           .contains("in 3 attempts: no answer within");
     }
@@ -317,7 +317,7 @@ final class S3DestinationIT {
   void missingCredentials_areNamed() {
     var none = AwsCredentialsProviderChain.of(SystemPropertyCredentialsProvider.create());
 
-    assertThat(listing(new S3Destination(S3Address.parse("s3://b"), options, none, NO_PAUSES)))
+    assertThat(listing(new S3Destination(BucketAddress.parse("s3://b"), options, none, NO_PAUSES)))
         .startsWith("ACCESS_DENIED")
         .contains("found no credentials; set AWS_ACCESS_KEY_ID");
   }
@@ -425,13 +425,13 @@ final class S3DestinationIT {
 
   private static Destination open(String uri, S3Options options) {
     var credentials = AwsBasicCredentials.create(S3Server.ACCESS_KEY, S3Server.SECRET_KEY);
-    return new S3Destination(S3Address.parse(uri), options, () -> credentials, NO_PAUSES);
+    return new S3Destination(BucketAddress.parse(uri), options, () -> credentials, NO_PAUSES);
   }
 
   private Destination signing(String accessKey, String secretKey) {
     var credentials = AwsBasicCredentials.create(accessKey, secretKey);
     return new S3Destination(
-        S3Address.parse("s3://backups"), options, () -> credentials, NO_PAUSES);
+        BucketAddress.parse("s3://backups"), options, () -> credentials, NO_PAUSES);
   }
 
   private static String listing(String uri, S3Options options) {

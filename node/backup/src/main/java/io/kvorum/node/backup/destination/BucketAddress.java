@@ -3,11 +3,11 @@ package io.kvorum.node.backup.destination;
 /// A bucket and a directory in it.
 ///
 /// @param prefix empty, or ends with `/`
-record S3Address(String bucket, String prefix) {
+record BucketAddress(String bucket, String prefix) {
 
   static final String SCHEME = "s3://";
 
-  static S3Address parse(String uri) {
+  static BucketAddress parse(String uri) {
     String[] parts = uri.substring(SCHEME.length()).split("/", 2);
     if (!parts[0].matches("[A-Za-z0-9][A-Za-z0-9._-]*")) {
       throw new IllegalArgumentException(
@@ -15,7 +15,7 @@ record S3Address(String bucket, String prefix) {
               .formatted(uri));
     }
     String directory = parts.length == 1 ? "" : parts[1].replaceAll("^/+|/+$", "");
-    return new S3Address(parts[0], directory.isEmpty() ? "" : ObjectNames.checked(directory) + "/");
+    return new BucketAddress(parts[0], directory.isEmpty() ? "" : ObjectNames.checked(directory) + "/");
   }
 
   String key(String name) {
