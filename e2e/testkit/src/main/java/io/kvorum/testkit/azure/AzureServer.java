@@ -4,26 +4,19 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.testkit.HttpRelay;
 import io.kvorum.testkit.Loopback;
 import io.kvorum.testkit.Program;
-import java.io.BufferedInputStream;
-import java.io.EOFException;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
+import java.net.InetSocketAddress;
 import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.Map;
-import java.util.concurrent.Callable;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -39,23 +32,10 @@ public final class AzureServer implements AutoCloseable {
   private static final int PORT = 10_000;
   private static final int RELAY_PORT = 10_001;
   private static final Duration BOUND = Duration.ofMinutes(3);
-  private static final Pattern LENGTH = Pattern.compile("(?i)\r\ncontent-length: (\\d+)");
-
-  /// Decides what a client gets. The connection ends after it.
-  public interface Filter {
-    Filter NONE = (_, azurite) -> azurite.call();
-
-    /// Returns the bytes of the answer.
-    ///
-    /// @param head the request's line and headers
-    /// @param azurite passes the request on, and returns the answer
-    byte[] answer(String head, Callable<byte[]> azurite) throws Exception;
-  }
 
   private final InetAddress address = InetAddress.ofLiteral(Loopback.next(PORT, RELAY_PORT));
   private final Program azurite;
-  private final ServerSocket relay;
-  private volatile Filter filter = Filter.NONE;
+  private final HttpRelay relay;
 
   /// Starts a server with its data in `directory`, and waits until it is ready.
   public AzureServer(Path directory) throws IOException {
@@ -67,8 +47,7 @@ public final class AzureServer implements AutoCloseable {
             .start();
     azurite.awaitLine("successfully listens", BOUND);
     var _ = callContainer("PUT", "");
-    relay = new ServerSocket(RELAY_PORT, 50, address);
-    Thread.startVirtualThread(this::accept);
+    relay = new HttpRelay(new InetSocketAddress(address, RELAY_PORT), this::send);
   }
 
   public String endpoint() {
@@ -111,8 +90,8 @@ public final class AzureServer implements AutoCloseable {
     return answer;
   }
 
-  public void filter(Filter next) {
-    filter = next;
+  public void filter(HttpRelay.Filter next) {
+    relay.filter(next);
   }
 
   /// Returns an answer as Azure gives it for an error.
@@ -122,57 +101,8 @@ public final class AzureServer implements AutoCloseable {
         .getBytes(ISO_8859_1);
   }
 
-  /// Returns the first half of an answer.
-  public static byte[] cut(byte[] answer) {
-    return Arrays.copyOf(answer, answer.length / 2);
-  }
-
-  private void accept() {
-    try {
-      while (true) {
-        Socket client = relay.accept();
-        Thread.startVirtualThread(() -> serve(client));
-      }
-    } catch (IOException _) {
-      // The server was closed.
-    }
-  }
-
-  private void serve(Socket client) {
-    try (client) {
-      var in = new BufferedInputStream(client.getInputStream());
-      String head = head(in);
-      Matcher length = LENGTH.matcher(head);
-      byte[] body = in.readNBytes(length.find() ? Integer.parseInt(length.group(1)) : 0);
-      client.getOutputStream().write(filter.answer(head, () -> send(head, body)));
-    } catch (IOException _) {
-      // The client has gone.
-    } catch (Exception e) {
-      throw new IllegalStateException(e);
-    }
-  }
-
-  private static String head(InputStream in) throws IOException {
-    var head = new StringBuilder();
-    while (head.indexOf("\r\n\r\n", head.length() - 4) < 0) {
-      int next = in.read();
-      if (next < 0) {
-        throw new EOFException();
-      }
-      head.append((char) next);
-    }
-    return head.toString();
-  }
-
   private byte[] send(String head, byte[] body) throws IOException {
-    try (var socket = new Socket(address, PORT)) {
-      socket.setSoTimeout((int) BOUND.toMillis());
-      socket.setTcpNoDelay(true);
-      String last = head.replaceFirst("\r\n", "\r\nConnection: close\r\n");
-      socket.getOutputStream().write(last.getBytes(ISO_8859_1));
-      socket.getOutputStream().write(body);
-      return socket.getInputStream().readAllBytes();
-    }
+    return HttpRelay.send(new InetSocketAddress(address, PORT), head, body);
   }
 
   @Override

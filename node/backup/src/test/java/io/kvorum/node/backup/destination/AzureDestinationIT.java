@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.testkit.Golden;
+import io.kvorum.testkit.HttpRelay;
 import io.kvorum.testkit.azure.AzureServer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -45,7 +46,7 @@ final class AzureDestinationIT {
 
   @BeforeEach
   void openAnEmptyDirectory() {
-    server.filter(AzureServer.Filter.NONE);
+    server.filter(HttpRelay.Filter.NONE);
     destination = open(CONTAINER + "/test" + tests.incrementAndGet(), Map.of());
   }
 
@@ -71,7 +72,7 @@ final class AzureDestinationIT {
       server.filter((_, azurite) ->
           switch (calls.incrementAndGet() % 7) {
             case 1 -> AzureServer.rejection(503, "ServerBusy");
-            case 3 -> AzureServer.cut(azurite.call());
+            case 3 -> HttpRelay.cut(azurite.call());
             case 6 -> Arrays.copyOf(azurite.call(), 0);
             default -> azurite.call();
           });
@@ -104,7 +105,7 @@ final class AzureDestinationIT {
     assertThat(create("a", content)).isTrue();
     var calls = new AtomicInteger();
     server.filter((_, azurite) ->
-        calls.incrementAndGet() == 2 ? AzureServer.cut(azurite.call()) : azurite.call());
+        calls.incrementAndGet() == 2 ? HttpRelay.cut(azurite.call()) : azurite.call());
 
     try (InputStream in = destination.read("a")) {
       assertThat(Arrays.mismatch(in.readAllBytes(), content)).isEqualTo(-1);
@@ -158,7 +159,7 @@ final class AzureDestinationIT {
     Golden.script(
         Path.of("src/test/resources/golden/azure-failures.txt"),
         test -> {
-          server.filter(AzureServer.Filter.NONE);
+          server.filter(HttpRelay.Filter.NONE);
           String input = test.input().strip();
           String first = test.args().getFirst();
           String uri = test.name().equals("address") ? first : CONTAINER + "/p";
