@@ -64,6 +64,7 @@
     <errorprone.version>2.50.0</errorprone.version>
     <!-- The version that the operator SDK is built and tested with. -->
     <fabric8.version>7.8.0</fabric8.version>
+    <google-cloud-storage.version>2.82.0</google-cloud-storage.version>
     <grpc.version>1.85.1</grpc.version>
     <gson.version>2.14.0</gson.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -80,6 +81,7 @@
     <netty.version>4.2.22.Final</netty.version>
     <nimbus-jose.version>10.10</nimbus-jose.version>
     <nullaway.version>0.14.3</nullaway.version>
+    <opentelemetry.version>1.68.0</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>
     <prometheus.version>1.10.0</prometheus.version>
     <protobuf.version>4.36.2</protobuf.version>

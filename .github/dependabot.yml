@@ -15,7 +15,7 @@ updates:
 
   - package-ecosystem: gomod
     # Not controlplane: its `replace` lines must change together with Kubernetes, as docs/develop/testing.md describes.
-    directories: [/e2e/go/etcd, /e2e/go/kubernetes]
+    directories: [/e2e/go/etcd, /e2e/go/gcs, /e2e/go/kubernetes]
     schedule: {interval: weekly}
     cooldown: {default-days: 7}
     commit-message: {prefix: e2e}

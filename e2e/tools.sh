@@ -66,7 +66,7 @@ get_languages() {
 # All Go modules have the same flags, so that they share Go's build cache.
 go_flags=(-trimpath -buildvcs=false '-ldflags=-s -w' -gcflags=all=-dwarf=false)
 
-# Builds etcd and Kubernetes' storage tests into target/tools/bin, where the tests look first. Go skips what is up to date.
+# Builds etcd, Kubernetes' storage tests and fake-gcs-server into target/tools/bin, where the tests look first. Go skips what is up to date.
 # Without Go, the tests are skipped later.
 build_go_programs() {
   local bin=$root/target/tools/bin
@@ -77,6 +77,9 @@ build_go_programs() {
   # Most of what Kubernetes' store imports never runs, so optimizing it would only take time.
   CGO_ENABLED=0 GOGC=400 go test -C "$root/e2e/go/kubernetes" -c -vet=off "${go_flags[@]}" '-gcflags=k8s.io/...=-N -l -dwarf=false' \
     -o "$bin/kubernetes-storage-tests" . || return
+  # The tag leaves out a third of Google's client. The module has the versions of the one above, so gRPC is compiled already.
+  CGO_ENABLED=0 GOGC=400 go build -C "$root/e2e/go/gcs" "${go_flags[@]}" -tags disable_grpc_modules \
+    '-gcflags=cloud.google.com/...=-N -l -dwarf=false' -o "$bin/fake-gcs-server" . || return
   PATH=$bin:$PATH
 }
 

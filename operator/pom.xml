@@ -89,6 +89,10 @@
       <exclusions>
         <!-- The simulation runs only its pure rules. -->
         <exclusion>
+          <groupId>com.google.cloud</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+        <exclusion>
           <groupId>software.amazon.awssdk</groupId>
           <artifactId>*</artifactId>
         </exclusion>

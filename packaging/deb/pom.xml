@@ -48,8 +48,8 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <excludeGroupIds>com.azure,com.microsoft.azure,io.projectreactor,software.amazon.awssdk,software.amazon.eventstream,org.reactivestreams,org.apache.httpcomponents</excludeGroupIds>
-              <excludeArtifactIds>node-backup,node-client,node-cli,node-agent,node-discovery,node-ctl,slf4j-jdk14,jackson-datatype-jsr310</excludeArtifactIds>
+              <excludeGroupIds>com.azure,com.microsoft.azure,io.projectreactor,software.amazon.awssdk,software.amazon.eventstream,org.reactivestreams,org.apache.httpcomponents,com.google.api-client,com.google.apis,com.google.auth,com.google.cloud,com.google.http-client,com.google.oauth-client,io.opencensus,io.opentelemetry,org.threeten</excludeGroupIds>
+              <excludeArtifactIds>node-backup,node-client,node-cli,node-agent,node-discovery,node-ctl,slf4j-jdk14,jackson-datatype-jsr310,api-common,gax,gax-grpc,gax-httpjson</excludeArtifactIds>
               <prefix>lib</prefix>
               <fileSeparator>/</fileSeparator>
               <pathSeparator>:</pathSeparator>

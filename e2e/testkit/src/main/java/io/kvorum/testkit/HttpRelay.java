@@ -3,6 +3,7 @@ package io.kvorum.testkit;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -88,8 +89,8 @@ public final class HttpRelay implements AutoCloseable {
   private void serve(Socket client) {
     try (client) {
       var in = new BufferedInputStream(client.getInputStream());
-      String head = head(in);
-      byte[] body = in.readNBytes(Integer.parseInt(header(head, "Content-Length").orElse("0")));
+      String head = readThrough("\r\n\r\n", in);
+      byte[] body = body(head, in);
       client.getOutputStream().write(filter.answer(head, () -> server.answer(head, body)));
     } catch (IOException _) {
       // The client has gone.
@@ -98,16 +99,32 @@ public final class HttpRelay implements AutoCloseable {
     }
   }
 
-  private static String head(InputStream in) throws IOException {
-    var head = new StringBuilder();
-    while (head.indexOf("\r\n\r\n", head.length() - 4) < 0) {
+  /// Returns a request's body as it was sent, with the lengths of its chunks if it has any.
+  private static byte[] body(String head, InputStream in) throws IOException {
+    if (header(head, "Transfer-Encoding").isEmpty()) {
+      return in.readNBytes(Integer.parseInt(header(head, "Content-Length").orElse("0")));
+    }
+    var body = new ByteArrayOutputStream();
+    int length;
+    do {
+      String line = readThrough("\r\n", in);
+      length = Integer.parseInt(line.strip(), 16);
+      body.write(line.getBytes(ISO_8859_1));
+      body.write(in.readNBytes(length + "\r\n".length()));
+    } while (length > 0);
+    return body.toByteArray();
+  }
+
+  private static String readThrough(String end, InputStream in) throws IOException {
+    var text = new StringBuilder();
+    while (text.indexOf(end, text.length() - end.length()) < 0) {
       int next = in.read();
       if (next < 0) {
         throw new EOFException();
       }
-      head.append((char) next);
+      text.append((char) next);
     }
-    return head.toString();
+    return text.toString();
   }
 
   @Override

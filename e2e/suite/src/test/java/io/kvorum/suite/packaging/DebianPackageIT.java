@@ -81,6 +81,7 @@ final class DebianPackageIT {
         .contains("\nExecStart=/usr/bin/kvorum node\n");
     printed("dpkg-deb", "-x", deb, tempDir.toString());
     ThirdPartyJarsIT.assertUnchanged(tempDir.resolve("usr/lib/kvorum/lib"));
+    ThirdPartyJarsIT.assertOnlyCtlHasClouds(tempDir.resolve("usr/lib/kvorum"));
     for (String script : List.of("postinst", "prerm", "postrm")) {
       assertThat(
               printed("sh", "-n", ROOT.resolve("packaging/deb/src/control/" + script).toString()))

@@ -35,10 +35,11 @@ public final class BackupCommands {
           .withFlags(ArchiveFlags.COMMON)
           .withDetails(
               """
-              URI is s3://BUCKET/PREFIX, azure://ACCOUNT/CONTAINER/PREFIX or a directory. S3 takes
-              AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the AWS SDK's other sources. Azure takes
-              AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN or a workload identity. Name all members in
-              --endpoints: ctl reads from a follower.
+              URI is s3://BUCKET/PREFIX, azure://ACCOUNT/CONTAINER/PREFIX, gs://BUCKET/PREFIX or a
+              directory. S3 takes AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the AWS SDK's other
+              sources. Azure takes AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN or a workload identity.
+              Google takes a key's JSON in GCS_SERVICE_ACCOUNT_KEY, or Application Default
+              Credentials. Name all members in --endpoints: ctl reads from a follower.
                 backup /backups --keep-last 7
                 backup s3://backups/demo --delta
 

@@ -87,7 +87,7 @@ sealed interface RestoreSource extends AutoCloseable {
       reject(run, ARCHIVE_FLAGS, "an archive, not one object");
       return new FromObject(run);
     }
-    if (!source.matches("(s3|azure)://.*") && Files.isRegularFile(local(source))) {
+    if (!source.matches("(s3|azure|gs)://.*") && Files.isRegularFile(local(source))) {
       reject(run, ARCHIVE_FLAGS, "an archive, not one file");
       return new FromFile(local(source));
     }
@@ -96,7 +96,7 @@ sealed interface RestoreSource extends AutoCloseable {
 
   /// Whether an address could be that of an object.
   private static boolean isInBucket(String source) {
-    return source.matches("(s3:/|azure://[^/]+)/[^/]+/.*[^/]");
+    return source.matches("(s3:/|gs:/|azure://[^/]+)/[^/]+/.*[^/]");
   }
 
   private static Path local(String source) {

@@ -10,13 +10,8 @@ import com.azure.storage.blob.models.BlobProperties;
 import com.azure.storage.blob.models.ListBlobsOptions;
 import com.azure.storage.blob.options.BlockBlobStageBlockOptions;
 import com.azure.storage.blob.specialized.BlockBlobClient;
-import com.google.common.hash.HashCode;
 import com.google.common.hash.Hashing;
-import com.google.common.hash.HashingInputStream;
-import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.OffsetDateTime;
@@ -61,31 +56,25 @@ final class AzureDestination implements Destination {
     return address.uri(name);
   }
 
-  /// If the name is taken, the stored content decides: the library may have repeated a commit whose
-  /// answer was lost.
   @Override
   @SuppressWarnings("deprecation") // Azure checks a block by its MD5.
   public boolean create(String name, InputStream content) {
     BlockBlobClient blob = blob(name);
-    var hashed = new HashingInputStream(Hashing.sha256(), content);
+    var hashed = new HashedContent(content);
     var ids = new ArrayList<String>();
-    try {
-      byte[] block = hashed.readNBytes(BLOCK_BYTES);
-      for (; block.length > 0; block = hashed.readNBytes(BLOCK_BYTES)) {
-        // Writers of one name share its uncommitted blocks, so no two may choose the same ID.
-        byte[] id = UUID.randomUUID().toString().getBytes(StandardCharsets.US_ASCII);
-        ids.add(Base64.getEncoder().encodeToString(id));
-        var options = new BlockBlobStageBlockOptions(ids.getLast(), BinaryData.fromBytes(block));
-        options.setContentMd5(Hashing.md5().hashBytes(block).asBytes());
-        if (!write(name, () -> blob.stageBlockWithResponse(options, null, Context.NONE))) {
-          return hash(hashed).equals(storedHash(name));
-        }
+    byte[] block = hashed.next(BLOCK_BYTES);
+    for (; block.length > 0; block = hashed.next(BLOCK_BYTES)) {
+      // Writers of one name share its uncommitted blocks, so no two may choose the same ID.
+      byte[] id = UUID.randomUUID().toString().getBytes(StandardCharsets.US_ASCII);
+      ids.add(Base64.getEncoder().encodeToString(id));
+      var options = new BlockBlobStageBlockOptions(ids.getLast(), BinaryData.fromBytes(block));
+      options.setContentMd5(Hashing.md5().hashBytes(block).asBytes());
+      if (!write(name, () -> blob.stageBlockWithResponse(options, null, Context.NONE))) {
+        return hashed.isStoredIn(this, name);
       }
-      return write(name, () -> blob.commitBlockList(ids, /* overwrite= */ false))
-          || hash(hashed).equals(storedHash(name));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
     }
+    return write(name, () -> blob.commitBlockList(ids, /* overwrite= */ false))
+        || hashed.isStoredIn(this, name);
   }
 
   /// Returns false if the request failed because a blob has the name.
@@ -99,17 +88,6 @@ final class AzureDestination implements Destination {
       }
       throw AzureFailure.explain("write " + uri(name), e);
     }
-  }
-
-  private HashCode storedHash(String name) throws IOException {
-    try (InputStream stored = read(name)) {
-      return hash(new HashingInputStream(Hashing.sha256(), stored));
-    }
-  }
-
-  private static HashCode hash(HashingInputStream content) throws IOException {
-    content.transferTo(OutputStream.nullOutputStream());
-    return content.hash();
   }
 
   @Override

@@ -15,6 +15,7 @@ final class DestinationsTest {
       assertThat(BucketAddress.parse(uri).uri("a")).isEqualTo("s3://b/p/q/a");
     }
     assertThat(BucketAddress.parse("s3://b/").uri("")).isEqualTo("s3://b");
+    assertThat(BucketAddress.parse("gs://b//p/q/").uri("a")).isEqualTo("gs://b/p/q/a");
     for (String uri : List.of("azure://acme/safe/p/q", "azure://acme/safe//p/q//")) {
       assertThat(AzureAddress.parse(uri).uri("a")).isEqualTo("azure://acme/safe/p/q/a");
     }
@@ -28,7 +29,7 @@ final class DestinationsTest {
   @Test
   void addressThatIsMistyped_isNotTakenForADirectory() {
     for (String uri :
-        List.of("", "s3://", "s3:/b", "S3://b", "s3://host:9000/b", "gs://b", "file://p/q")) {
+        List.of("", "s3://", "s3:/b", "S3://b", "s3://host:9000/b", "gcs://b", "file://p/q")) {
       assertThatIllegalArgumentException()
           .isThrownBy(() -> Destinations.open(uri, new S3Options(null, null, false, null, null)))
           .withMessageContaining("s3://BUCKET/PREFIX");
