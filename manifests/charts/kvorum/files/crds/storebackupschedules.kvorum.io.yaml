@@ -148,6 +148,42 @@ spec:
                     - account
                     - container
                     type: object
+                  gcs:
+                    description: A bucket of Google Cloud Storage.
+                    properties:
+                      bucket:
+                        description: Name of the bucket, without gs://. It must exist.
+                        maxLength: 222
+                        minLength: 3
+                        pattern: ^[a-z0-9][a-z0-9_.-]*[a-z0-9]$
+                        type: string
+                      credentialsSecretRef:
+                        description: 'Secret whose key key.json holds the JSON key
+                          of a Google service account. Default: the workload identity
+                          of the Job''s service account.'
+                        properties:
+                          name:
+                            description: Name of the object.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      endpoint:
+                        description: 'URL of the service, such as a regional or private
+                          endpoint. Default: https://storage.googleapis.com.'
+                        maxLength: 512
+                        pattern: ^https?://[\]\[A-Za-z0-9_.:-]+(/[A-Za-z0-9_./-]*)?$
+                        type: string
+                      prefix:
+                        description: 'Directory in the bucket. Default: its top.'
+                        maxLength: 512
+                        pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
+                        type: string
+                    required:
+                    - bucket
+                    type: object
                   s3:
                     description: A bucket of any store with the S3 API.
                     properties:
@@ -234,8 +270,8 @@ spec:
                     type: object
                 type: object
                 x-kubernetes-validations:
-                - message: set exactly one of s3, azure and volume
-                  rule: '[has(self.s3), has(self.azure), has(self.volume)].exists_one(x,
+                - message: set exactly one of s3, azure, gcs and volume
+                  rule: '[has(self.s3), has(self.azure), has(self.gcs), has(self.volume)].exists_one(x,
                     x)'
               firstBackup:
                 default: Immediate

@@ -97,6 +97,11 @@ azure.container: *name
 azure.credentialsSecretRef.name: *name
 azure.endpoint: {valid: ['https://blob.example.org'], wrong: ['https://missing.example.org']}
 azure.prefix: *name
+gcs: {with: {s3: null, gcs: {bucket: given}}}
+gcs.bucket: *name
+gcs.credentialsSecretRef.name: *name
+gcs.endpoint: {valid: ['https://storage.example.org'], wrong: ['https://missing.example.org']}
+gcs.prefix: *name
 volume: {with: {s3: null, volume: {claimName: given}}}
 volume.claimName: *name
 volume.subPath: *name

@@ -11,11 +11,12 @@ import org.jspecify.annotations.Nullable;
 /// Where backups are kept: a bucket, a container in Azure or a volume.
 @ApiType
 @ValidationRule(
-    value = "[has(self.s3), has(self.azure), has(self.volume)].exists_one(x, x)",
-    message = "set exactly one of s3, azure and volume")
+    value = "[has(self.s3), has(self.azure), has(self.gcs), has(self.volume)].exists_one(x, x)",
+    message = "set exactly one of s3, azure, gcs and volume")
 public record BackupDestination(
     @JsonPropertyDescription("A bucket of any store with the S3 API.") @Nullable S3 s3,
     @JsonPropertyDescription("A container of Azure Blob Storage.") @Nullable Azure azure,
+    @JsonPropertyDescription("A bucket of Google Cloud Storage.") @Nullable Gcs gcs,
     @JsonPropertyDescription("A directory on a PersistentVolumeClaim.") @Nullable Claim volume) {
   private static final String ENDPOINT = "^https?://[\\]\\[A-Za-z0-9_.:-]+(/[A-Za-z0-9_./-]*)?$";
 
@@ -87,6 +88,27 @@ public record BackupDestination(
           @Nullable String endpoint,
       @JsonPropertyDescription(
               "Secret with the key AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN. Default: the workload identity of the Job's service account.")
+          @Nullable ObjectRef credentialsSecretRef) {}
+
+  /// A bucket of Google Cloud Storage, and how to reach it.
+  @ApiType
+  public record Gcs(
+      @Required
+          @Size(min = 3, max = 222)
+          @Pattern("^[a-z0-9][a-z0-9_.-]*[a-z0-9]$")
+          @JsonPropertyDescription("Name of the bucket, without gs://. It must exist.")
+          String bucket,
+      @Size(max = 512)
+          @Pattern(Api.PATH)
+          @JsonPropertyDescription("Directory in the bucket. Default: its top.")
+          @Nullable String prefix,
+      @Size(max = 512)
+          @Pattern(ENDPOINT)
+          @JsonPropertyDescription(
+              "URL of the service, such as a regional or private endpoint. Default: https://storage.googleapis.com.")
+          @Nullable String endpoint,
+      @JsonPropertyDescription(
+              "Secret whose key key.json holds the JSON key of a Google service account. Default: the workload identity of the Job's service account.")
           @Nullable ObjectRef credentialsSecretRef) {}
 
   /// A directory on a volume.

@@ -167,18 +167,23 @@ final class BackupRules {
   }
 
   private static String credentials(BackupDestination destination) {
-    BackupDestination.S3 s3 = destination.s3();
-    if (destination.volume() != null) {
-      return "that the members' user may write to PersistentVolumeClaim "
-          + destination.volume().claimName();
+    if (destination.s3() != null) {
+      return credentials("s3", destination.s3().credentialsSecretRef());
     }
-    ObjectRef secret =
-        s3 == null
-            ? Objects.requireNonNull(destination.azure()).credentialsSecretRef()
-            : s3.credentialsSecretRef();
+    if (destination.azure() != null) {
+      return credentials("azure", destination.azure().credentialsSecretRef());
+    }
+    if (destination.gcs() != null) {
+      return credentials("gcs", destination.gcs().credentialsSecretRef());
+    }
+    return "that the members' user may write to PersistentVolumeClaim "
+        + Objects.requireNonNull(destination.volume()).claimName();
+  }
+
+  private static String credentials(String cloud, @Nullable ObjectRef secret) {
     return secret == null
         ? "the identity of the Job's service account, or set spec.destination.%s.credentialsSecretRef"
-            .formatted(s3 == null ? "azure" : "s3")
+            .formatted(cloud)
         : "Secret " + secret.name();
   }
 

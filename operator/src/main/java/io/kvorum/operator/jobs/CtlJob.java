@@ -125,6 +125,10 @@ public final class CtlJob {
     if (azure != null) {
       return joined("azure://" + azure.account() + "/" + azure.container(), azure.prefix());
     }
+    BackupDestination.Gcs gcs = destination.gcs();
+    if (gcs != null) {
+      return joined("gs://" + gcs.bucket(), gcs.prefix());
+    }
     BackupDestination.Claim volume = Objects.requireNonNull(destination.volume());
     return joined(CLAIMS + volume.claimName(), volume.subPath());
   }
@@ -139,6 +143,9 @@ public final class CtlJob {
     String endpoint = destination.s3() == null ? null : destination.s3().endpoint();
     if (destination.azure() != null) {
       endpoint = destination.azure().endpoint();
+    }
+    if (destination.gcs() != null) {
+      endpoint = destination.gcs().endpoint();
     }
     return uri(destination) + (endpoint == null ? "" : " at " + endpoint.replaceFirst("/$", ""));
   }
@@ -207,6 +214,10 @@ public final class CtlJob {
       reach(destination.azure());
       return;
     }
+    if (destination.gcs() != null) {
+      reach(destination.gcs());
+      return;
+    }
     BackupDestination.S3 s3 = destination.s3();
     if (s3 == null) {
       String claim = Objects.requireNonNull(destination.volume()).claimName();
@@ -245,6 +256,19 @@ public final class CtlJob {
     }
     for (String key : List.of("AZURE_STORAGE_KEY", "AZURE_STORAGE_SAS_TOKEN")) {
       variable(key, azure.credentialsSecretRef().name(), key, true);
+    }
+  }
+
+  /// The key is not mounted as `GOOGLE_APPLICATION_CREDENTIALS`, because such a file can name
+  /// commands to run and URLs to call. From the variable `ctl` takes only a service account's key.
+  private void reach(BackupDestination.Gcs gcs) {
+    if (gcs.endpoint() != null) {
+      // The endpoint gets the Job's access token.
+      variables.add(new EnvVar("GCS_ENDPOINT", gcs.endpoint(), null));
+      choices.add("destination.gcs.endpoint");
+    }
+    if (gcs.credentialsSecretRef() != null) {
+      variable("GCS_SERVICE_ACCOUNT_KEY", gcs.credentialsSecretRef().name(), "key.json", false);
     }
   }
 

@@ -44,6 +44,9 @@ public enum JobFields {
           new Advice(
               "set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN",
               "$0 in the Secret of %2$s.azure.credentialsSecretRef"),
+          new Advice("set GCS_SERVICE_ACCOUNT_KEY", "set %2$s.gcs.credentialsSecretRef"),
+          new Advice(
+              "GCS_SERVICE_ACCOUNT_KEY", "key.json in the Secret of %2$s.gcs.credentialsSecretRef"),
           new Advice(
               "give the Pod a workload identity",
               "$0 by the ServiceAccount in %1$sjob.podTemplate"),

@@ -286,6 +286,7 @@ final class BackupReconcilerTest {
           """
           destination: {volume: {claimName: demo-1}}                                  | remove destination.volume
           destination: {azure: {account: abc, container: abc, endpoint: "http://a"}}  | remove destination.azure.endpoint
+          destination: {gcs: {bucket: abc, endpoint: "http://a"}}                     | remove destination.gcs.endpoint
           destination: {s3: {bucket: b}}, job: {podTemplate: {spec: {hostPID: true}}} | remove job.podTemplate.spec.hostPID
           destination: {s3: {bucket: b}}, job: {image: evil}                          | the image evil is not among
           """)

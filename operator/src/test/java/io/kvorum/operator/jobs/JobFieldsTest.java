@@ -26,6 +26,8 @@ final class JobFieldsTest {
           RECOVERY | Job j ran out of memory; raise it in job.resources      | Job j ran out of memory; raise it in spec.recoverQuorum.job.resources
           RECOVERY | 301; set the region to eu-1                             | 301; set spec.recoverQuorum.saveTo.s3.region to eu-1
           BACKUP   | set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN, or give the Pod a workload identity | set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN in the Secret of spec.destination.azure.credentialsSecretRef, or give the Pod a workload identity by the ServiceAccount in spec.job.podTemplate
+          BACKUP   | found none; set GCS_SERVICE_ACCOUNT_KEY                 | found none; set spec.destination.gcs.credentialsSecretRef
+          IN_PLACE | GCS_SERVICE_ACCOUNT_KEY is not the key                  | key.json in the Secret of spec.restore.destination.gcs.credentialsSecretRef is not the key
           RECOVERY | no data in /d: --data-dir is the directory with member/ | no data in /d
           """)
   void advice_namesFields(JobFields fields, String message, String expected) {

@@ -63,23 +63,37 @@ final class JobPodTest {
 
   @Test
   void azure_getsAWorkloadIdentity_onlyWithoutASecret() {
-    Pod identity = reaching("");
+    Pod identity = reaching("azure: {account: acme, container: safe}");
     assertThat(identity.getMetadata().getLabels())
         .containsEntry("azure.workload.identity/use", "true");
     assertThat(identity.getSpec().getServiceAccountName()).isEqualTo("backups");
 
-    Pod secret = reaching(", credentialsSecretRef: {name: azure}");
+    Pod secret =
+        reaching("azure: {account: acme, container: safe, credentialsSecretRef: {name: azure}}");
     assertThat(secret.getMetadata().getLabels()).doesNotContainKey("azure.workload.identity/use");
     assertThat(secret.getSpec().getContainers().getFirst().getEnv())
         .map(each -> each.getValueFrom().getSecretKeyRef().getKey())
         .containsExactly("AZURE_STORAGE_KEY", "AZURE_STORAGE_SAS_TOKEN");
   }
 
-  private static Pod reaching(String more) {
+  @Test
+  void gcs_getsItsKeyInAVariable_andNeedsNothingForAWorkloadIdentity() {
+    Pod identity = reaching("gcs: {bucket: safe}");
+    assertThat(identity.getSpec().getContainers().getFirst().getEnv()).isEmpty();
+    assertThat(identity.getSpec().getServiceAccountName()).isEqualTo("backups");
+
+    Pod secret = reaching("gcs: {bucket: safe, credentialsSecretRef: {name: google}}");
+    assertThat(secret.getSpec().getContainers().getFirst().getEnv())
+        .map(Serialization::asJson)
+        .containsExactly(
+            """
+            {"name":"GCS_SERVICE_ACCOUNT_KEY","valueFrom":{"secretKeyRef":{"key":"key.json","name":"google"}}}\
+            """);
+  }
+
+  private static Pod reaching(String destination) {
     CtlJob job = job(PodPolicy.DEFAULT, "", "podTemplate: {spec: {serviceAccountName: backups}}");
-    job.reach(
-        Serialization.unmarshal(
-            "azure: {account: acme, container: safe" + more + "}", BackupDestination.class));
+    job.reach(Serialization.unmarshal(destination, BackupDestination.class));
     return job.pod();
   }
 
