@@ -131,6 +131,7 @@ nav:
           - run/backups.md
           - run/destinations.md
           - run/azure.md
+          - run/gcs.md
           - run/restore.md
           - run/undo.md
           - run/restore-cluster.md
