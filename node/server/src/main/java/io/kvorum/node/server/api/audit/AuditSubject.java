@@ -124,6 +124,9 @@ final class AuditSubject {
         if (put.lease() != 0) {
           writeLease(json, put.lease());
         }
+        if (put.ignoreLease()) {
+          json.writeBooleanField("ignore_lease", true);
+        }
         json.writeEndObject();
       }
       case Command.DeleteRange(Bytes key, Bytes end, _) -> {

@@ -45,6 +45,15 @@ final class AuditSubjectTest {
     assertThat(written(put, null)).contains("\"key\":\"%22%5c%0a%25%ffa\"");
   }
 
+  /// Otherwise the end of that lease would seem not to concern the key.
+  @Test
+  void putThatKeepsItsLease_saysSo() {
+    var put = new Command.Put(Bytes.utf8("p"), Bytes.EMPTY, 0, false, false, true);
+
+    assertThat(written(put, null)).contains("\"key\":\"p\",\"ignore_lease\":true");
+    assertThat(written(PUT, null)).doesNotContain("lease");
+  }
+
   @Test
   void manyLongKeys_areCutAndCounted() {
     Bytes key = Bytes.wrap(new byte[100_000]);
