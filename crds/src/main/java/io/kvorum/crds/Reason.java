@@ -66,6 +66,7 @@ public enum Reason implements ApiName {
   CLUSTER_ID_MISMATCH,
 
   RESTORED_WITH_WARNING,
+  AUDIT_LOG_ENDS,
   UNDECLARED_USERS,
   THROTTLED,
 

@@ -400,6 +400,11 @@ public final class ClusterSettings {
     return spec.auth() != null && spec.auth().enabled();
   }
 
+  public boolean hasAuditLog() {
+    return spec.config().auditLevel() != null
+        && spec.config().auditLevel() != ConfigSpec.AuditLevel.NONE;
+  }
+
   /// The URL at which applications in any namespace reach the cluster.
   public String clientUrl() {
     return "%s://%s.%s.svc:%d"

@@ -120,6 +120,7 @@ public final class StatusBuilder {
             .flatMap(List::stream)
             .filter(warning ->
                 warning.reason() == Reason.RESTORED_WITH_WARNING
+                    || warning.reason() == Reason.AUDIT_LOG_ENDS
                     || warning.reason() == Reason.AWAITING_APPLICATIONS
                     || warning.reason() == Reason.UNDECLARED_USERS));
   }

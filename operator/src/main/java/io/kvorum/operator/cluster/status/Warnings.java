@@ -10,6 +10,7 @@ import io.kvorum.operator.certificates.TlsRotationRules;
 import io.kvorum.operator.members.SuspensionRules;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.MixedStores;
+import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.RestoreRecord;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.standby.StandbyHealthRules;
@@ -37,6 +38,7 @@ final class Warnings {
             unappliedFields(cluster),
             unusedVolumes(cluster),
             keptVolumes(cluster),
+            endingAuditLog(cluster),
             Optional.ofNullable(cluster.result().undeclared()),
             cluster
                 .clusterRecord()
@@ -119,6 +121,20 @@ final class Warnings {
         ? Optional.of(
             "spec.bootstrap has no effect on a cluster that exists; use a StoreOperation of type Restore")
         : Optional.empty();
+  }
+
+  /// The old Pods run until the restore's Job has ended, so there is time to save their logs.
+  private static Optional<Finding> endingAuditLog(ClusterHealth cluster) {
+    Naming naming = cluster.settings().naming();
+    return Optional.ofNullable(cluster.clusterRecord().origin().recovery())
+        .filter(recovery -> recovery.copiesInPlace() && cluster.settings().hasAuditLog())
+        .map(_ ->
+            new Finding(
+                Reason.AUDIT_LOG_ENDS,
+                ("a restore is about to replace the Pods, and their audit lines end with them; unless"
+                        + " you ship the logs or have used kubectl kvorum restore, save them now"
+                        + " with kubectl kvorum logs %s -n %s --tail=-1 > audit.log")
+                    .formatted(naming.cluster(), naming.namespace())));
   }
 
   private static Optional<Finding> keptVolumes(ClusterHealth cluster) {

@@ -25,6 +25,7 @@ import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.PodState.Problem;
 import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.model.RestoreRecord;
 import io.kvorum.operator.model.SpaceUsage;
 import io.kvorum.operator.model.Step;
@@ -105,6 +106,32 @@ final class StatusBuilderTest {
     assertThat(
             status(members, new ReadResult.Unknown<>(""), Map.of("demo-1", slow), null).warnings())
         .anyMatch(each -> each.message().startsWith("the CPU limit slows down demo-1 (100m);"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"Writes, COPYING, 1", "None, COPYING, 0", "Writes, STARTING, 0"})
+  void restore_warnsOfTheAuditLines_whileTheyCanBeSaved(
+      String level, RecoveryRecord.Stage stage, int events) {
+    String spec = "config: {auditLevel: %s}".formatted(level);
+    var shortfall = new RecoveryRecord.Shortfall(0, List.of());
+    var restore =
+        new RecoveryRecord(
+            "u", "demo-1", "c1", "demo-2", url(2), shortfall, stage, null, 0, null, true);
+    StoreClusterStatus status =
+        StatusBuilder.of(
+            Demo.cluster(spec),
+            Demo.settings(spec),
+            Demo.observed(
+                ClusterRecord.NONE.formed("c1").recovering(restore),
+                List.of(),
+                new ReadResult.Unknown<>("no member"),
+                CertificateState.NONE),
+            Map.of(),
+            withoutEffect(new Step.Wait("")));
+
+    assertThat(StatusBuilder.news(null, status))
+        .filteredOn(each -> each.reason() == Reason.AUDIT_LOG_ENDS)
+        .hasSize(events);
   }
 
   /// The reason is the key of the list, so the API server rejects a status that repeats one.
