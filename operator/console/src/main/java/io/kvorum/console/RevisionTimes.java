@@ -1,6 +1,7 @@
 package io.kvorum.console;
 
 import io.kvorum.node.client.ErrorType;
+import io.kvorum.node.client.cluster.Client;
 import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.keys.KeySpan;
 import io.kvorum.node.proto.archive.ArchiveGrpc;
@@ -11,8 +12,19 @@ import java.util.List;
 import java.util.stream.LongStream;
 
 /// The store's past: which revisions can be read, and when they were written.
-record RevisionTimes(VisibleKeys keys) {
+public final class RevisionTimes {
   private static final int PROBES = 200;
+
+  private final VisibleKeys keys;
+
+  RevisionTimes(VisibleKeys keys) {
+    this.keys = keys;
+  }
+
+  /// For a client that may read all keys.
+  public RevisionTimes(Client client) {
+    this(new VisibleKeys(client, client.user(), List.of(KeySpan.EVERYTHING), List.of()));
+  }
 
   /// What the page needs to know of a store and its user.
   ///
@@ -38,6 +50,11 @@ record RevisionTimes(VisibleKeys keys) {
         keys.user(), keys.readable(), keys.writable(), revision, oldest(revision), hasClock);
   }
 
+  /// The oldest revision that is not compacted.
+  public long oldest() throws ClientFailure, IOException {
+    return oldest(keys.revision(0));
+  }
+
   private long oldest(long revision) throws ClientFailure, IOException {
     long low = 1;
     long high = revision;
@@ -56,7 +73,7 @@ record RevisionTimes(VisibleKeys keys) {
   }
 
   /// For each revision, a time in milliseconds by which it had been written; 0 if it is too new.
-  List<Long> of(List<Long> revisions) throws ClientFailure, IOException {
+  public List<Long> of(List<Long> revisions) throws ClientFailure, IOException {
     try {
       return keys
           .client()
@@ -76,7 +93,7 @@ record RevisionTimes(VisibleKeys keys) {
   }
 
   /// The last revision that had been written by a time; the oldest, if none had.
-  long revisionAt(long unixMillis) throws ClientFailure, IOException {
+  public long revisionAt(long unixMillis) throws ClientFailure, IOException {
     long high = keys.revision(0);
     long low = oldest(high);
     while (low < high) {

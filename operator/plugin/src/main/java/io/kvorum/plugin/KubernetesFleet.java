@@ -1,7 +1,6 @@
 package io.kvorum.plugin;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.google.common.net.HostAndPort;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.NamedContext;
@@ -18,12 +17,13 @@ import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.TlsSpec;
-import io.kvorum.node.client.cluster.ClientConfig;
 import io.kvorum.operator.backup.ScheduleSettings;
 import io.kvorum.operator.cluster.OperationMapper;
 import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.model.Plane;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.PodPolicy;
 import java.net.HttpURLConnection;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Instant;
 import java.util.Comparator;
@@ -45,10 +45,23 @@ final class KubernetesFleet implements Fleet {
   record Described(
       StatusView view,
       StoreCluster cluster,
+      ClientAccess access,
       Map<String, String> zones,
       List<Event> events,
       List<StoreBackupSchedule> schedules,
       List<StoreBackup> backups) {}
+
+  /// How applications connect, according to the spec.
+  record ClientAccess(String endpoint, boolean tls, boolean needsCertificate, boolean auth) {
+    static ClientAccess of(StoreCluster cluster) {
+      var settings = ClusterSettings.of(cluster, PodPolicy.DEFAULT);
+      return new ClientAccess(
+          settings.clientUrl(),
+          settings.encrypts(Plane.CLIENT),
+          settings.requiresClientCertificates(),
+          settings.wantsAuth());
+    }
+  }
 
   private final PluginClient api;
   private final MemberAccess access;
@@ -96,6 +109,7 @@ final class KubernetesFleet implements Fleet {
           StatusView.of(cluster, OperationMapper.requests(api.visibleOperations(cluster)))
               .asOf(cluster, Instant.now()),
           cluster,
+          ClientAccess.of(cluster),
           placed,
           ifAllowed(() -> events(cluster)).orElse(List.of()),
           api.visibleSchedules(cluster),
@@ -213,36 +227,13 @@ final class KubernetesFleet implements Fleet {
             "the keys need the right to read Secret " + MemberAccess.secrets(cluster).getLast());
       }
       List<Pod> pods = access.members(new Naming(PluginClient.name(cluster), namespace));
-      // The members' certificate is valid for localhost.
-      var tls =
-          new ClientConfig.Tls(
-              access.file(secret.get("tls.crt")),
-              access.file(secret.get("tls.key")),
-              access.file(secret.get("ca.crt")),
-              false,
-              false,
-              "localhost");
-      var user =
-          secret.containsKey("password")
-              ? new ClientConfig.Credentials(
-                  secret.getOrDefault("username", ""), secret.get("password"))
-              : new ClientConfig.Credentials("", "");
       return new Address(
-          ClientConfig.of(
-              ClientConfig.endpoints(
-                  pods.stream().map(pod -> reach(pod, Naming.CLIENT_PORT)).toList()),
-              tls,
-              user),
+          access.clientConfig(pods, secret),
           pods.stream()
-              .map(pod -> URI.create("http://" + reach(pod, Naming.METRICS_PORT) + "/metrics"))
+              .map(pod -> access.hostAndPort(pod, Naming.METRICS_PORT))
+              .map(address -> URI.create("http://" + address + "/metrics"))
               .toList());
     });
-  }
-
-  private String reach(Pod pod, int port) {
-    InetSocketAddress address = access.reach(pod, port);
-    return HostAndPort.fromParts(address.getAddress().getHostAddress(), address.getPort())
-        .toString();
   }
 
   private StoreCluster cluster(String id) {

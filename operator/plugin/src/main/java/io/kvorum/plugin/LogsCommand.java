@@ -5,7 +5,6 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.LogWatch;
 import io.fabric8.kubernetes.client.dsl.Loggable;
-import io.fabric8.kubernetes.client.dsl.TimeTailPrettyLoggable;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.operator.objects.PodTemplate;
 import java.io.BufferedReader;
@@ -98,7 +97,7 @@ final class LogsCommand implements Callable<Integer> {
     var missing = new ArrayList<String>();
     for (Pod pod : pods) {
       try {
-        lines.addAll(lines(pod, log(pod, tail).getLog()));
+        lines.addAll(lines(pod, api.log(pod, previous, tail).getLog()));
       } catch (KubernetesClientException e) {
         missing.add(
             "cannot read the log of %s: %s".formatted(PluginClient.name(pod), api.explain(e)));
@@ -117,11 +116,15 @@ final class LogsCommand implements Callable<Integer> {
     var lines = new ArrayList<Line>();
     Instant time = Instant.MIN;
     for (String text : log.lines().toList()) {
-      Matcher stamp = TIME.matcher(text);
-      time = stamp.find() ? Instant.parse(stamp.group(1)) : time;
+      time = time(text).orElse(time);
       lines.add(new Line(time, PluginClient.name(pod) + " " + text));
     }
     return lines;
+  }
+
+  static Optional<Instant> time(String line) {
+    Matcher stamp = TIME.matcher(line);
+    return stamp.find() ? Optional.of(Instant.parse(stamp.group(1))) : Optional.empty();
   }
 
   private void follow(StoreCluster cluster) throws InterruptedException {
@@ -129,7 +132,7 @@ final class LogsCommand implements Callable<Integer> {
     for (int lines = tail; !out.checkError(); lines = -1) {
       for (Pod pod : api.objects(Pod.class, cluster)) {
         if (run(pod).filter(followed::add).isPresent()) {
-          Loggable log = log(pod, lines);
+          Loggable log = api.log(pod, false, lines);
           Thread.ofVirtual().start(() -> copy(PluginClient.name(pod), log));
         }
       }
@@ -157,17 +160,5 @@ final class LogsCommand implements Callable<Integer> {
     } catch (IOException | KubernetesClientException e) {
       out.println("the log stream of %s was interrupted: %s".formatted(member, api.explain(e)));
     }
-  }
-
-  private Loggable log(Pod pod, int lines) {
-    var container =
-        api.client()
-            .pods()
-            .inNamespace(pod.getMetadata().getNamespace())
-            .withName(PluginClient.name(pod))
-            .inContainer(PodTemplate.CONTAINER);
-    TimeTailPrettyLoggable run = previous ? container.terminated() : container;
-    // By default the library waits for the Pod to be ready, but an unready Pod's log matters most.
-    return (lines < 0 ? run : run.tailingLines(lines)).withReadyWaitTimeout(0);
   }
 }

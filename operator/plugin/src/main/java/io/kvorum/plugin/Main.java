@@ -56,12 +56,13 @@ public final class Main {
         run(
             List.of(arguments),
             new PrintWriter(System.out, true, StandardCharsets.UTF_8),
-            new PrintWriter(System.err, true, StandardCharsets.UTF_8)));
+            new PrintWriter(System.err, true, StandardCharsets.UTF_8),
+            Shell.ofProcess()));
   }
 
-  static int run(List<String> arguments, PrintWriter out, PrintWriter err) {
+  static int run(List<String> arguments, PrintWriter out, PrintWriter err, Shell shell) {
     try (var api = new PluginClient()) {
-      CommandLine line = commandLine(api, out).setOut(out).setErr(err);
+      CommandLine line = commandLine(api, out, shell).setOut(out).setErr(err);
       if (!arguments.isEmpty() && arguments.getFirst().equals(Completion.COMMAND)) {
         new Completion(line, api).complete(arguments.subList(1, arguments.size()), out);
         return 0;
@@ -73,7 +74,7 @@ public final class Main {
     }
   }
 
-  private static CommandLine commandLine(PluginClient api, PrintWriter out) {
+  private static CommandLine commandLine(PluginClient api, PrintWriter out, Shell shell) {
     var line =
         new CommandLine(new Main())
             .addMixin("api", api)
@@ -82,16 +83,18 @@ public final class Main {
             .addSubcommand(new PlanCommand(api, out))
             .addSubcommand(new OperationCommand.MoveLeader(api, out))
             .addSubcommand(new OperationCommand.Replace(api, out))
-            .addSubcommand(new RecoverCommand(api, out))
+            .addSubcommand(new RecoverCommand(api, out, shell))
             .addSubcommand(new SuspendCommand.Suspend(api, out))
             .addSubcommand(new SuspendCommand.Resume(api, out))
             .addSubcommand(new BackupCommand(api, out))
+            .addSubcommand(new RestoreCommand(api, out, shell))
             .addSubcommand(new ConvertCommand(api, out))
             .addSubcommand(new PreflightCommand(api, out))
             .addSubcommand(new RollbackCommand(api, out))
             .addSubcommand(new CtlCommand(api))
             .addSubcommand(new ConsoleCommand(api, out))
             .addSubcommand(new LogsCommand(api, out))
+            .addSubcommand(new AuditCommand(api, out))
             .addSubcommand(new ReportCommand(api, out))
             .setCaseInsensitiveEnumValuesAllowed(true)
             .setExpandAtFiles(false)

@@ -1,11 +1,16 @@
 package io.kvorum.plugin;
 
+import com.google.common.net.HostAndPort;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.LocalPortForward;
 import io.fabric8.kubernetes.client.readiness.Readiness;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.TlsSpec;
+import io.kvorum.node.client.cluster.Client;
+import io.kvorum.node.client.cluster.ClientConfig;
+import io.kvorum.node.client.compat.ClientFailure;
+import io.kvorum.node.client.identity.FollowedCluster;
 import io.kvorum.operator.model.BuiltInUser;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.Plane;
@@ -17,6 +22,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
@@ -27,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 
 /// The way from this machine to a cluster's members, with the caller's permissions in Kubernetes.
 final class MemberAccess {
+  /// The first call includes a port-forward, a TLS handshake and a login.
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(15);
+
   private final PluginClient api;
   private final Map<String, LocalPortForward> forwards = new HashMap<>();
   private final Map<String, Path> files = new HashMap<>();
@@ -50,6 +59,49 @@ final class MemberAccess {
               : Plane.CLIENT.bundle(naming));
     }
     return names;
+  }
+
+  /// The first of [#secrets]; empty if the cluster is open.
+  Map<String, String> credentials(StoreCluster cluster) {
+    return secrets(cluster).stream().findFirst().map(name -> read(cluster, name)).orElse(Map.of());
+  }
+
+  /// A client with the cluster's [#credentials].
+  Client connect(StoreCluster cluster) throws ClientFailure, IOException {
+    var naming = new Naming(PluginClient.name(cluster), cluster.getMetadata().getNamespace());
+    ClientConfig config =
+        clientConfig(members(naming), credentials(cluster)).withCommandTimeout(CALL_TIMEOUT);
+    return Client.open(
+        config, config.credentials().login(), FollowedCluster.inTurn(config.endpoints()), _ -> {});
+  }
+
+  ClientConfig clientConfig(List<Pod> pods, Map<String, String> secret)
+      throws ClientFailure, IOException {
+    // The members' certificate is valid for localhost.
+    var tls =
+        new ClientConfig.Tls(
+            file(secret.get("tls.crt")),
+            file(secret.get("tls.key")),
+            file(secret.get("ca.crt")),
+            false,
+            false,
+            "localhost");
+    var user =
+        secret.containsKey("password")
+            ? new ClientConfig.Credentials(
+                secret.getOrDefault("username", ""), secret.get("password"))
+            : new ClientConfig.Credentials("", "");
+    return ClientConfig.of(
+        ClientConfig.endpoints(
+            pods.stream().map(pod -> hostAndPort(pod, Naming.CLIENT_PORT)).toList()),
+        tls,
+        user);
+  }
+
+  String hostAndPort(Pod pod, int port) {
+    InetSocketAddress address = reach(pod, port);
+    return HostAndPort.fromParts(address.getAddress().getHostAddress(), address.getPort())
+        .toString();
   }
 
   /// Reads one of [#secrets]. The members' certificate is no login if clients have their own CA.

@@ -1,5 +1,6 @@
 package io.kvorum.plugin;
 
+import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.crds.MemberStatus;
 import io.kvorum.crds.ObjectRef;
 import io.kvorum.crds.StoreCluster;
@@ -8,7 +9,11 @@ import io.kvorum.crds.StoreOperationSpec;
 import io.kvorum.node.net.time.GoDuration;
 import io.kvorum.operator.cluster.OperationMapper;
 import io.kvorum.operator.model.OperationRequest;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.PodPolicy;
+import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -17,8 +22,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
 /// A command that creates a StoreOperation and follows it. The operator does the work, and
@@ -30,6 +37,10 @@ abstract class OperationCommand implements Callable<Integer> {
 
   @Mixin final OutputOption output = new OutputOption();
   @Mixin final WaitOptions waiting = new WaitOptions();
+
+  @SuppressWarnings("NullAway.Init") // Picocli fills it in.
+  @Spec
+  CommandSpec command;
 
   final PluginClient api;
   final PrintWriter out;
@@ -160,6 +171,46 @@ abstract class OperationCommand implements Callable<Integer> {
     wanted.setSpec(spec);
     wanted.setMetadata(PluginClient.metadata(cluster, verb));
     return wanted;
+  }
+
+  /// Where to tell the user what must not be missed, even if `-o` takes the standard output.
+  PrintWriter messages() {
+    return output.format == null ? out : command.commandLine().getErr();
+  }
+
+  /// Saves the audit lines of the Pods that an operation is about to replace. It warns of those
+  /// that it cannot save, and returns whether there are none: they must not hold up a rescue.
+  boolean saveAuditLines(StoreCluster cluster, Shell shell) {
+    List<String> failures;
+    try {
+      var logs = new AuditLogs(api, cluster);
+      if (!logs.isOn()) {
+        return true;
+      }
+      AuditFile.Saved saved =
+          AuditFile.save(logs, shell.directory(), PluginClient.name(cluster), Instant.now());
+      saved.file().map(Path::getFileName).ifPresent(this::showAuditFile);
+      failures = saved.unread();
+    } catch (KubernetesClientException e) {
+      failures =
+          ClusterSettings.of(cluster, PodPolicy.DEFAULT).hasAuditLog()
+              ? List.of("The Pods cannot be listed: " + api.explain(e))
+              : List.of();
+    } catch (IOException e) {
+      failures = List.of("No file can be written in this directory: " + api.explain(e));
+    }
+    if (!failures.isEmpty()) {
+      messages().println("Warning: Some audit lines are not saved, and will end with their Pods.");
+      failures.forEach(failure -> messages().println("  " + failure));
+    }
+    return failures.isEmpty();
+  }
+
+  private void showAuditFile(Path file) {
+    messages()
+        .println(
+            "The audit lines are saved. To search them, run: kubectl kvorum audit KEY --file "
+                + file);
   }
 
   int ask(StoreOperation wanted) throws InterruptedException {

@@ -52,6 +52,11 @@ final class OutputOption {
     }
   }
 
+  /// A number with its noun, such as `1 key` or `2 keys`.
+  static String count(long number, String noun) {
+    return number + " " + noun + (number == 1 ? "" : "s");
+  }
+
   /// Formats rows as aligned columns. All rows must have the same length.
   static String table(List<List<String>> rows) {
     int[] widths =

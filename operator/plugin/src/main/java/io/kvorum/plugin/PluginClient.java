@@ -5,9 +5,12 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.NamedContext;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
+import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.Loggable;
+import io.fabric8.kubernetes.client.dsl.TimeTailPrettyLoggable;
 import io.kvorum.crds.MetadataSpec;
 import io.kvorum.crds.ObjectRef;
 import io.kvorum.crds.StoreBackup;
@@ -18,6 +21,7 @@ import io.kvorum.operator.kubernetes.ApiRejection;
 import io.kvorum.operator.kubernetes.KubernetesClients;
 import io.kvorum.operator.kubernetes.OperatorVersion;
 import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.objects.PodTemplate;
 import java.net.HttpURLConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -146,6 +150,19 @@ final class PluginClient implements AutoCloseable {
         .stream()
         .sorted(Comparator.comparing(PluginClient::name))
         .toList();
+  }
+
+  /// The last lines of a member's current or previous container; all of them for -1.
+  Loggable log(Pod pod, boolean previous, int lines) {
+    var container =
+        client()
+            .pods()
+            .inNamespace(pod.getMetadata().getNamespace())
+            .withName(name(pod))
+            .inContainer(PodTemplate.CONTAINER);
+    TimeTailPrettyLoggable run = previous ? container.terminated() : container;
+    // By default the library waits for the Pod to be ready, but an unready Pod's log matters most.
+    return (lines < 0 ? run : run.tailingLines(lines)).withReadyWaitTimeout(0);
   }
 
   List<StoreOperation> operations(StoreCluster cluster) {

@@ -2,6 +2,7 @@ package io.kvorum.plugin;
 
 import io.kvorum.crds.Api;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreOperationSpec;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -19,7 +20,8 @@ import picocli.CommandLine.Parameters;
       "Show what is left after a lost quorum, or recover from a survivor.",
       "Without --survivor it changes no data: short Jobs read each volume, for at most 2m"
           + " unless --timeout is set. With it, the command creates a StoreOperation that stops"
-          + " all members and starts a new cluster from the survivor's data. All old volumes are kept."
+          + " all members and starts a new cluster from the survivor's data. All old volumes are kept,"
+          + " and the members' audit lines are first saved to a file."
     })
 final class RecoverCommand extends OperationCommand {
 
@@ -63,8 +65,11 @@ final class RecoverCommand extends OperationCommand {
   @ArgGroup(exclusive = false)
   @Nullable Choice choice;
 
-  RecoverCommand(PluginClient api, PrintWriter out) {
+  private final Shell shell;
+
+  RecoverCommand(PluginClient api, PrintWriter out, Shell shell) {
     super(api, out);
+    this.shell = shell;
   }
 
   @Override
@@ -77,7 +82,7 @@ final class RecoverCommand extends OperationCommand {
       output.print(out, view, view.text());
       return 0;
     }
-    return ask(
+    StoreOperation wanted =
         operation(
             found,
             "recover",
@@ -92,6 +97,8 @@ final class RecoverCommand extends OperationCommand {
                         : StoreOperationSpec.SavePolicy.IF_CONFIGURED,
                     null,
                     null),
-                TTL_SECONDS)));
+                TTL_SECONDS));
+    var _ = saveAuditLines(found, shell);
+    return ask(wanted);
   }
 }

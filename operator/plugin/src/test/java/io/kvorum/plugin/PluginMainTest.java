@@ -96,7 +96,8 @@ final class PluginMainTest {
     words.add(1, "--kubeconfig=" + directory.resolve("config"));
     var out = new StringWriter();
     var err = new StringWriter();
-    int code = Main.run(words, new PrintWriter(out, true), new PrintWriter(err, true));
+    var shell = new Shell(directory, null);
+    int code = Main.run(words, new PrintWriter(out, true), new PrintWriter(err, true), shell);
     return new Result(code, out.toString(), err.toString());
   }
 
@@ -390,7 +391,7 @@ final class PluginMainTest {
       delimiter = '|',
       textBlock =
           """
-          re                 | replace recover resume report :4
+          re                 | replace recover resume restore report :4
           status d           | demo :4
           status --w         | --watch :4
           move-leader --to d | demo-1 :4

@@ -57,6 +57,7 @@ final class PluginPageTest {
           Map.entry(
               "status down",
               () -> new Demo(THREE).loseNodeOf("demo-2").loseNodeOf("demo-3").after(90).status()),
+          Map.entry("restore", RestoreViewTest::example),
           Map.entry("plan grow", () -> new Demo(THREE).plan("replicas: 5, version: 0.1.0")),
           Map.entry("plan upgrade", () -> new Demo(THREE).plan("replicas: 3, version: 0.2.0")),
           Map.entry("plan move", () -> new Demo(THREE).planNewPool()),

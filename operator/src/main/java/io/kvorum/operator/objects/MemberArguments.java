@@ -80,7 +80,7 @@ public final class MemberArguments {
     flag(flags, "max-txn-ops", config.maxTxnOps());
     flag(flags, "max-feature-level", settings.runsEtcd() ? null : config.maxFeatureLevel());
     if (config.auditLevel() != null && config.auditLevel() != ConfigSpec.AuditLevel.NONE) {
-      flag(flags, "audit-level", config.auditLevel().text().toLowerCase(Locale.ROOT));
+      flags.add(auditFlag(config.auditLevel()));
     }
     ConfigSpec.AutoCompaction compaction = config.autoCompaction();
     // Upstream etcd lacks this mode, so the operator compacts for it.
@@ -96,6 +96,10 @@ public final class MemberArguments {
               : compaction.retention());
     }
     return flags;
+  }
+
+  public static String auditFlag(ConfigSpec.AuditLevel level) {
+    return "--audit-level=" + level.text().toLowerCase(Locale.ROOT);
   }
 
   private static void flag(List<String> flags, String name, @Nullable Object value) {

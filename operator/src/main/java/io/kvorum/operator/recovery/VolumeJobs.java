@@ -225,11 +225,9 @@ public final class VolumeJobs {
   }
 
   private Draft fromClaim(String name, @Nullable JobSpec options) {
-    HasMetadata claim = client.persistentVolumeClaims().inNamespace(namespace).withName(name).get();
-    if (claim == null || !isKept(claim)) {
-      return new Draft.Impossible(
-          "%s is no kept volume of this cluster; see kubectl get pvc -l %s=%s -n %s"
-              .formatted(name, Labels.RETIRED_FROM, settings.naming().cluster(), namespace));
+    HasMetadata claim = keptClaim(name).orElse(null);
+    if (claim == null) {
+      return new Draft.Impossible(notKept(name));
     }
     return new Draft.Ready(
         fromVolume(
@@ -237,6 +235,18 @@ public final class VolumeJobs {
             options,
             claim.getMetadata().getLabels().get(Labels.FORMER_CLUSTER_ID),
             Api.DEFAULT_BUMP));
+  }
+
+  /// The claim with this name, if a restore may start from it.
+  public Optional<HasMetadata> keptClaim(String name) {
+    HasMetadata claim = client.persistentVolumeClaims().inNamespace(namespace).withName(name).get();
+    return Optional.ofNullable(claim).filter(this::isKept);
+  }
+
+  /// The message for a name that is no [#keptClaim].
+  public String notKept(String name) {
+    return "%s is no kept volume of this cluster; see kubectl get pvc -l %s=%s -n %s"
+        .formatted(name, Labels.RETIRED_FROM, settings.naming().cluster(), namespace);
   }
 
   /// A kept claim was retired, was left by an earlier cluster, or has lost its member and its Pod.
