@@ -9,8 +9,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -47,7 +45,7 @@ final class CtlCommand implements Callable<Integer> {
   @Option(
       names = "--program",
       paramLabel = "FILE",
-      description = "Program to run. Default: ctl in a checkout, and otherwise etcdctl.")
+      description = "Program to run. Default: Kvorum's ctl if it is installed, or else etcdctl.")
   @Nullable String program;
 
   @Parameters(paramLabel = "ARGUMENT", description = "The program's arguments, after --.")
@@ -63,6 +61,8 @@ final class CtlCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    List<String> command =
+        program == null ? CtlPrograms.ofProcess().command(arguments) : List.of(program);
     Naming naming;
     Map<String, String> secret;
     if (user != null) {
@@ -81,18 +81,15 @@ final class CtlCommand implements Callable<Integer> {
     } else {
       StoreCluster found = api.cluster(cluster);
       naming = new Naming(PluginClient.name(found), api.namespace());
-      secret =
-          MemberAccess.secrets(found).stream()
-              .findFirst()
-              .map(name -> access.read(found, name))
-              .orElse(Map.of());
+      secret = access.credentials(found);
     }
-    return run(access.members(naming).getFirst(), secret);
+    return run(command, access.members(naming).getFirst(), secret);
   }
 
-  private int run(Pod member, Map<String, String> secret) throws IOException, InterruptedException {
+  private int run(List<String> command, Pod member, Map<String, String> secret)
+      throws IOException, InterruptedException {
     var builder =
-        new ProcessBuilder(Stream.concat(command().stream(), arguments.stream()).toList())
+        new ProcessBuilder(Stream.concat(command.stream(), arguments.stream()).toList())
             .inheritIO();
     Map<String, String> variables = builder.environment();
     for (Map.Entry<String, String> file : FILES.entrySet()) {
@@ -114,18 +111,9 @@ final class CtlCommand implements Callable<Integer> {
     } catch (IOException e) {
       throw new PluginException(
           "cannot run %s; install it, or name another with --program"
-              .formatted(command().getFirst()),
+              .formatted(command.getFirst()),
           e);
     }
-  }
-
-  private List<String> command() {
-    Path launcher = Path.of(System.getProperty("kvorum.root", ""), "kvorum").toAbsolutePath();
-    return program != null
-        ? List.of(program)
-        : System.getProperty("kvorum.root") != null && Files.isRegularFile(launcher)
-            ? List.of(launcher.toString(), "ctl")
-            : List.of("etcdctl");
   }
 
   /// Returns a port of localhost that leads to the member, until this process ends.
