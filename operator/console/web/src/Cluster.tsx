@@ -12,6 +12,7 @@ import { t } from "./text";
 interface Described {
   cluster: StoreCluster;
   view: { next: string; details: string[] };
+  access: { endpoint: string; tls: boolean; needsCertificate: boolean; auth: boolean };
   zones: Record<string, string>;
   events: {
     type: string;
@@ -137,6 +138,7 @@ export function Cluster({ login }: { login: ComponentChildren }) {
           ))}
       </div>
       {known && <OperatorNow {...known} />}
+      {known && <Access {...known.access} />}
       {needsLogin ? (
         <p class="note">
           <a href={link({ view: "keys" })}>{words.logInForMore}</a>
@@ -248,6 +250,21 @@ function OperatorNow({ cluster: { status }, view }: Described) {
         </dd>
       </dl>
     </div>
+  );
+}
+
+/** How applications connect. */
+function Access({ endpoint, tls, needsCertificate, auth }: Described["access"]) {
+  const words = t();
+  return (
+    <p class="facts access">
+      <span class="dim">{words.endpoint}</span>
+      <span class="mono">{endpoint}</span>
+      <span class={"pill " + (tls ? "good" : "")}>
+        {needsCertificate ? words.tlsWithCertificates : tls ? words.tlsOn : words.tlsOff}
+      </span>
+      <span class={"pill " + (auth ? "good" : "")}>{auth ? words.authOn : words.authOff}</span>
+    </p>
   );
 }
 

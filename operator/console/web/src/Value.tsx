@@ -84,8 +84,9 @@ export function Difference({ name, before, after }: { name: string; before: numb
         // Indenting must not hide a change of the white space alone.
         const format =
           toShown(values[0], guessed) === toShown(values[1], guessed) && guessed === "json" ? "text" : guessed;
+        const absent = versions[0].version ? t().kinds.deleted : t().absent;
         const label = (each: Version) =>
-          each.version ? t().versionAt(number(each.version), number(each.modified)) : t().absent;
+          each.version ? t().versionAt(number(each.version), number(each.modified)) : absent;
         return (
           <>
             <Cut values={values} />

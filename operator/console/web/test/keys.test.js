@@ -282,6 +282,22 @@ test("a change is found by its time, looked at, and undone", async (t) => {
   ]);
 });
 
+test("a phone shows the whole key of a deletion, and all buttons in the first row", async (t) => {
+  const key = "/checkout/sessions/7f3c9a1e-5b42-4d86-9c07-e21f6a8b3d54/cart";
+  await store.put(key, "two books");
+  await store.call("kv/deleterange", { key: base64(key) });
+  const page = await open(t, served.link, { viewport: { width: 390, height: 760 } });
+  await page.visit({ cluster: "production/checkout-orders", view: "changes", folder: "/checkout/" });
+  const name = await page.getByRole("button", { name: key }).first().boundingBox();
+  assert.ok(name.x + name.width <= 390, "the key is cut off");
+  const brand = await page.locator(".brand").boundingBox();
+  const logOut = await page.getByRole("button", { name: "Log out" }).boundingBox();
+  assert.ok(logOut.y < brand.y + brand.height, "Log out has a row of its own");
+  await page.press(key);
+  await page.see("Deleted", ".captions");
+  await page.inspect("phone");
+});
+
 test("a version is put back", async (t) => {
   const page = await openAt(t, { view: "keys", key: "greeting" });
   await page.press("Revert");
