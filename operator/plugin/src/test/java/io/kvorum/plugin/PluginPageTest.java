@@ -73,6 +73,7 @@ final class PluginPageTest {
               () ->
                   new Demo("replicas: 1, version: 0.1.0" + WINDOW)
                       .plan("replicas: 1, version: 0.2.0" + WINDOW)),
+          Map.entry("restore", RestoreViewTest::example),
           Map.entry("plan grow", () -> new Demo(THREE).plan("replicas: 5, version: 0.1.0")),
           Map.entry("plan upgrade", () -> new Demo(THREE).plan("replicas: 3, version: 0.2.0")),
           Map.entry("plan move", () -> new Demo(THREE).planNewPool()),

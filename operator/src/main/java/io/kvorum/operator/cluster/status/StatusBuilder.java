@@ -65,6 +65,7 @@ public final class StatusBuilder {
   private static final Set<Reason> LASTING_WARNINGS =
       Set.of(
           Reason.RESTORED_WITH_WARNING,
+          Reason.AUDIT_LOG_ENDS,
           Reason.AWAITING_APPLICATIONS,
           Reason.UNARCHIVED_REVISIONS,
           Reason.UNDECLARED_AUTH,
