@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
     message = "tenants need authentication; without it each could read the others' keys")
 public record AuthSpec(
     @Default("true")
-        @JsonPropertyDescription("Whether clients must log in. The default applies only if auth is set. An edit restarts no member.")
+        @JsonPropertyDescription(
+            "Whether clients must log in. The default applies only if auth is set. An edit restarts no member.")
         Boolean enabled,
     @JsonPropertyDescription(
             "A Secret with the password that root should have. Changing the Secret changes the password. Default: the operator generates one, unless the store already has a root that the operator does not manage, as after an import. A password that the operator manages is also in the Secret NAME-root.")

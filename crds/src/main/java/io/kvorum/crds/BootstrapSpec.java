@@ -52,7 +52,8 @@ public record BootstrapSpec(
           @Nullable PemRef certSecretRef,
       @JsonPropertyDescription("Private key of the client certificate. The default key is tls.key.")
           @Nullable PemRef keySecretRef,
-      @JsonPropertyDescription("Customizes the Job that copies the source's snapshot, and the agents, which are the Pods that copy its later writes.")
+      @JsonPropertyDescription(
+              "Customizes the Job that copies the source's snapshot, and the agents, which are the Pods that copy its later writes.")
           @Nullable JobSpec job) {}
 
   /// A PEM file in a Secret of the same namespace.

@@ -118,7 +118,8 @@ public record StoreBackupScheduleSpec(
               "Time between deltas, and so about how long a span of writes you can lose if all volumes are lost. While nothing is written, deltas are at least an hour apart.")
           String interval,
       @Default("1Gi")
-          @JsonPropertyDescription("A delta needs every change since the last backup, so the members keep those changes even after a compaction, up to this size. Beyond it they drop them: the next backup is then a full one, and the revisions in between cannot be restored.")
+          @JsonPropertyDescription(
+              "A delta needs every change since the last backup, so the members keep those changes even after a compaction, up to this size. Beyond it they drop them: the next backup is then a full one, and the revisions in between cannot be restored.")
           Quantity maxHeldHistory) {}
 
   /// How often the backups are verified.

@@ -103,7 +103,8 @@ public record StoreClusterStatus(
       @Required
           @JsonPropertyDescription("Revisions that the source was ahead when it was last asked.")
           long lagRevisions,
-      @JsonPropertyDescription("How many seconds the standby is behind: the age of the field time.") @Nullable Long lagSeconds,
+      @JsonPropertyDescription("How many seconds the standby is behind: the age of the field time.")
+          @Nullable Long lagSeconds,
       @Required @JsonPropertyDescription("Version of the source; empty until it has answered.")
           String sourceVersion,
       @Required @JsonPropertyDescription("Whether the source has authentication enabled.")

@@ -208,7 +208,8 @@ public record StoreOperationSpec(
           @Size(max = 28)
           @ValidationRule(
               value = "self > duration('0s')",
-              message = "must be more than 0s, or every cut-over is rolled back; the default is 10s")
+              message =
+                  "must be more than 0s, or every cut-over is rolled back; the default is 10s")
           @JsonPropertyDescription(
               "The longest pause of writes that you accept. If the standby does not take writes this long after the source was fenced, the cut-over is rolled back and the source takes them again.")
           String maxPause,

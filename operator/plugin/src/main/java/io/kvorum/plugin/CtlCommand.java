@@ -110,8 +110,7 @@ final class CtlCommand implements Callable<Integer> {
       return builder.start().waitFor();
     } catch (IOException e) {
       throw new PluginException(
-          "cannot run %s; install it, or name another with --program"
-              .formatted(command.getFirst()),
+          "cannot run %s; install it, or name another with --program".formatted(command.getFirst()),
           e);
     }
   }

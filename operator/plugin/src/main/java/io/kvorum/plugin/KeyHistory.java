@@ -51,7 +51,8 @@ final class KeyHistory {
                 change.what()));
       }
       return (changes.isEmpty()
-              ? "No audit line names %s. That does not mean that nobody changed it.\n".formatted(key)
+              ? "No audit line names %s. That does not mean that nobody changed it.\n"
+                  .formatted(key)
               : OutputOption.table(rows))
           + notes.stream().map(note -> "Note: " + note + "\n").collect(Collectors.joining());
     }
@@ -242,7 +243,9 @@ final class KeyHistory {
           boolean mayBeAbsent = delete.end() != null && !exists && !line.isDenied();
           String what = line.isDenied() ? "delete" : "deleted";
           deleted(
-              line, what + range(delete) + (mayBeAbsent ? ", if the key existed then" : ""), doubts);
+              line,
+              what + range(delete) + (mayBeAbsent ? ", if the key existed then" : ""),
+              doubts);
         }
       }
     }
@@ -273,7 +276,9 @@ final class KeyHistory {
       String text =
           line.isDenied()
               ? "denied: " + what
-              : doubts.isEmpty() ? what : "perhaps %s: %s".formatted(what, String.join("; ", doubts));
+              : doubts.isEmpty()
+                  ? what
+                  : "perhaps %s: %s".formatted(what, String.join("; ", doubts));
       Long revision = line.revision() > 0 ? line.revision() : null;
       changes.add(new Change(line.time(), line.user(), line.client(), revision, text));
       boolean isCertain = !line.isDenied() && doubts.isEmpty();
@@ -320,6 +325,8 @@ final class KeyHistory {
     }
     return " with "
         + range
-        + (delete.deleted() == null ? "" : " (" + OutputOption.count(delete.deleted(), "key") + ")");
+        + (delete.deleted() == null
+            ? ""
+            : " (" + OutputOption.count(delete.deleted(), "key") + ")");
   }
 }

@@ -226,7 +226,8 @@ final class KubernetesFleet implements Fleet {
           && !secret.containsKey("ca.crt")) {
         throw new Rejection(
             Rejection.Kind.DENIED,
-            "to see the keys, you need permission to read Secret " + MemberAccess.secrets(cluster).getLast());
+            "to see the keys, you need permission to read Secret "
+                + MemberAccess.secrets(cluster).getLast());
       }
       List<Pod> pods = access.members(new Naming(PluginClient.name(cluster), namespace));
       return new Address(

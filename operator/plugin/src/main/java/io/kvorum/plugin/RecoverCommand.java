@@ -47,7 +47,8 @@ final class RecoverCommand extends OperationCommand {
     @Option(
         names = "--bump-revision",
         paramLabel = "N",
-        description = "Raise the revision by N, so that clients cannot mistake new revisions for lost ones. Their watches fail as compacted, and they must read their keys again. Default: 1000000000.")
+        description =
+            "Raise the revision by N, so that clients cannot mistake new revisions for lost ones. Their watches fail as compacted, and they must read their keys again. Default: 1000000000.")
     long bumpRevision = Api.DEFAULT_BUMP;
 
     @Option(

@@ -285,7 +285,8 @@ final class RestoreCommand extends OperationCommand {
       messages()
           .println(
               "To undo this, run: kubectl kvorum restore %s -n %s --claim %s"
-                  .formatted(PluginClient.name(cluster), api.namespace(), PluginClient.name(claim)));
+                  .formatted(
+                      PluginClient.name(cluster), api.namespace(), PluginClient.name(claim)));
     }
   }
 }

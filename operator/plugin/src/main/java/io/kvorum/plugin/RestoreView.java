@@ -37,7 +37,8 @@ record RestoreView(
   }
 
   private String headline() {
-    Long revision = lost instanceof LostWrites.Counted known ? (Long) known.kept() : point.revision();
+    Long revision =
+        lost instanceof LostWrites.Counted known ? (Long) known.kept() : point.revision();
     String at =
         Stream.concat(
                 Stream.ofNullable(revision).map(number -> "revision " + number),
@@ -59,7 +60,9 @@ record RestoreView(
             : "the writes of the last " + StatusView.age(Duration.between(time, now));
     return switch (lost) {
       case LostWrites.Unknown(String why) when !point.isOwnPast() ->
-          List.of("You lose every write that this data lacks. They cannot be counted, because %s.".formatted(why));
+          List.of(
+              "You lose every write that this data lacks. They cannot be counted, because %s."
+                  .formatted(why));
       case LostWrites.Unknown(String why) ->
           List.of("You lose %s. They cannot be counted, because %s.".formatted(writes, why));
       case LostWrites.Unreached(long present) ->

@@ -67,7 +67,8 @@ final class RollbackCommand implements Callable<Integer>, Rollback.Calls {
   @Option(
       names = "--peer-url",
       paramLabel = "URL",
-      description = "The URL that etcd advertises to peers, if a script or file sets it. POD stands for a Pod's name.")
+      description =
+          "The URL that etcd advertises to peers, if a script or file sets it. POD stands for a Pod's name.")
   @Nullable String peerUrl;
 
   @Option(names = "--quota-bytes", paramLabel = "BYTES", description = "Likewise its quota.")

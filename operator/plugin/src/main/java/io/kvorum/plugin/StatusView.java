@@ -167,7 +167,8 @@ public record StatusView(
     Optional<String> restarting = restarting(status);
     String effect;
     if (tolerated > 0) {
-      effect = "the store tolerates %d %s".formatted(tolerated, tolerated == 1 ? "failure" : "failures");
+      effect =
+          "the store tolerates %d %s".formatted(tolerated, tolerated == 1 ? "failure" : "failures");
     } else if (healthy > Situation.quorum(voters)) {
       effect = "too many share a node or zone, whose failure would stop the store";
     } else if (restarting.isPresent()) {

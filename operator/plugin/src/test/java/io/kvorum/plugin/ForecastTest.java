@@ -153,7 +153,14 @@ final class ForecastTest {
     var cutOver =
         new ObservedStandby.CutOver(
             new OperationRequest(
-                "move", "u", OperationType.CUT_OVER, "", OperationRequest.Progress.NONE, null, "", 0),
+                "move",
+                "u",
+                OperationType.CUT_OVER,
+                "",
+                OperationRequest.Progress.NONE,
+                null,
+                "",
+                0),
             new StoreOperationSpec.CutOver(StoreOperationSpec.Fence.ALARM, "10s", null, null, null),
             new ReadResult.Known<>(source));
     world.standby = new ObservedStandby(true, null, false, List.of(), List.of(cutOver), List.of());

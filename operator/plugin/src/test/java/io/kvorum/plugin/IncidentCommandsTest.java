@@ -298,7 +298,8 @@ final class IncidentCommandsTest {
 
     assertThat(run("audit /app/ü -f " + file, null).out())
         .startsWith(
-            TABLE + "Note: The lines in log reach from 2026-01-02T03:04:01Z to 2026-01-02T03:04:30Z.");
+            TABLE
+                + "Note: The lines in log reach from 2026-01-02T03:04:01Z to 2026-01-02T03:04:30Z.");
     assertThat(run("audit /app/ü -f " + home.resolve("config"), null).err())
         .contains("has no audit line");
   }
@@ -307,7 +308,9 @@ final class IncidentCommandsTest {
   private void auditedCluster() {
     cluster("Writes");
     answer(
-        PODS, 200, list(pod("demo-4", "writes", "\"terminated\": {}"), pod("demo-5", "writes", "")));
+        PODS,
+        200,
+        list(pod("demo-4", "writes", "\"terminated\": {}"), pod("demo-5", "writes", "")));
     log("demo-4", "&previous=true", 200, PUT + "\n");
     log("demo-4", "", 200, "{\"ts\":\"2026-01-02T03:04:20Z\",\"msg\":\"not audit\"}\n");
     log("demo-5", "", 200, "{\"ts\":\"2026-01-02T03:04:00Z\"}\n" + DELETE + "\n");

@@ -54,7 +54,11 @@ final class RecoveryViewTest {
   @Test
   void page_showsWhatThePluginPrints() throws IOException {
     String printed =
-        text(ID, volume("orders-1", ID, 7, 48_112), Survivor.gone("orders-2"), Survivor.gone("orders-3"));
+        text(
+            ID,
+            volume("orders-1", ID, 7, 48_112),
+            Survivor.gone("orders-2"),
+            Survivor.gone("orders-3"));
     Path page = ProjectRoot.find().resolve("docs/run/quorum-loss.md");
     String command = "$ kubectl kvorum recover orders\n";
     assertThat(page).content().contains(command);
@@ -74,7 +78,8 @@ final class RecoveryViewTest {
 
   @Test
   void unreadVolume_mayHoldMore() {
-    assertThat(text(ID, volume("orders-1", ID, 7, 49_000), new Survivor("orders-2", null, "too slow")))
+    assertThat(
+            text(ID, volume("orders-1", ID, 7, 49_000), new Survivor("orders-2", null, "too slow")))
         .contains("orders-2 was not read, and may have newer data");
   }
 
@@ -86,7 +91,9 @@ final class RecoveryViewTest {
 
   @Test
   void dataOfOtherClustersAndFormerMembers_isNeverAdvised() {
-    assertThat(text("other", volume("orders-1", "other", 9, 90_000), volume("orders-9", ID, 9, 90_000)))
+    assertThat(
+            text(
+                "other", volume("orders-1", "other", 9, 90_000), volume("orders-9", ID, 9, 90_000)))
         .contains("it holds the data of cluster other", "it is no longer a member")
         .doesNotContain("--survivor", "schedule/daily");
   }

@@ -124,9 +124,8 @@ public final class RolloutRules {
   public static List<String> outdatedMembers(Situation s) {
     String wanted = s.desired().templates().of(s.desired().peerScheme());
     return s.observed().members().stream()
-        .filter(
-            member ->
-                member.pod() instanceof PodState.Present pod && !pod.template().equals(wanted))
+        .filter(member ->
+            member.pod() instanceof PodState.Present pod && !pod.template().equals(wanted))
         .map(ObservedMember::name)
         .toList();
   }

@@ -28,7 +28,8 @@ public record ClusterRecord(
     LastSeen lastSeen,
     @Nullable Hibernation hibernation) {
   public static final ClusterRecord NONE =
-      new ClusterRecord(false, null, 0, null, null, null, 0, DataOrigin.NONE, LastSeen.NOTHING, null);
+      new ClusterRecord(
+          false, null, 0, null, null, null, 0, DataOrigin.NONE, LastSeen.NOTHING, null);
 
   public ClusterRecord {
     Objects.requireNonNull(origin, "origin");
@@ -127,7 +128,16 @@ public record ClusterRecord(
   public ClusterRecord formed(@Nullable String id) {
     LastSeen seen = Objects.equals(id, clusterId) ? lastSeen : lastSeen.withHighestRevision(0);
     return new ClusterRecord(
-        true, id, lastSerial, change, lastReplacement, lastFailedMove, lastChangeId, origin, seen, hibernation);
+        true,
+        id,
+        lastSerial,
+        change,
+        lastReplacement,
+        lastFailedMove,
+        lastChangeId,
+        origin,
+        seen,
+        hibernation);
   }
 
   public ClusterRecord begin(ChangeType type, String target, Instant now, String reason) {

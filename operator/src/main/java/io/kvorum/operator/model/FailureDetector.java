@@ -368,7 +368,10 @@ public final class FailureDetector {
         : needsOwner(
             Reason.DAMAGED,
             why,
-            "it is not replaced, because no healthy member has the same settings and they may be the cause; " + revert + "run " + kubectl("kvorum replace"));
+            "it is not replaced, because no healthy member has the same settings and they may be the cause; "
+                + revert
+                + "run "
+                + kubectl("kvorum replace"));
   }
 
   /// Diagnoses a fault that a restart repeats. A replacement helps only if the settings are proven.

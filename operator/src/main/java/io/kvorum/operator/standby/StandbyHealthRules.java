@@ -32,7 +32,10 @@ public final class StandbyHealthRules {
     }
     Seen seen = s.standby().seen();
     if (seen == null) {
-      return Optional.of(new Finding(Reason.CATCHING_UP, "the operator does not know yet how far the standby has followed its source"));
+      return Optional.of(
+          new Finding(
+              Reason.CATCHING_UP,
+              "the operator does not know yet how far the standby has followed its source"));
     }
     StandbyRecord record = seen.state().getRecord();
     if (!s.standby().imports()) {

@@ -26,7 +26,8 @@ import java.util.stream.Stream;
 public record BackupEdits(Predicate<CtlJob> works) {
   private static final ClusterSettings CLUSTER = Demo.settings("");
   private static final BackupJobs JOBS =
-      new BackupJobs(CLUSTER, new BackupSource("a", List.of("demo-1"), true, null, null, ClusterRecord.NONE));
+      new BackupJobs(
+          CLUSTER, new BackupSource("a", List.of("demo-1"), true, null, null, ClusterRecord.NONE));
 
   /// Enough for a full backup, its verification and a delta.
   private static final Duration PHASE = Duration.ofMinutes(7);
@@ -63,7 +64,8 @@ public record BackupEdits(Predicate<CtlJob> works) {
   private boolean run(ScheduleSimulation sim, StoreBackupSchedule schedule) {
     ScheduleSettings settings = sim.edit(schedule);
     StoreBackupSpec run = settings.run(BackupType.FULL);
-    sim.obstacle = isOfCluster(run) ? null : BackupSource.of(CLUSTER, null, ClusterRecord.NONE).obstacle();
+    sim.obstacle =
+        isOfCluster(run) ? null : BackupSource.of(CLUSTER, null, ClusterRecord.NONE).obstacle();
     sim.failing.clear();
     if (!works.test(job(run, Optional.of(settings)))) {
       Stream.of(BackupType.values())

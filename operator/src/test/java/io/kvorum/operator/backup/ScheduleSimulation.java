@@ -113,7 +113,9 @@ final class ScheduleSimulation {
   }
 
   private ScheduleDecision pass() {
-    var source = new BackupSource(clusterId, List.of("demo-1"), hasDeltas, obstacle, restoredFrom, clusterRecord);
+    var source =
+        new BackupSource(
+            clusterId, List.of("demo-1"), hasDeltas, obstacle, restoredFrom, clusterRecord);
     var observed =
         new ObservedSchedule(
             now,

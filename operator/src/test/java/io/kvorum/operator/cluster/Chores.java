@@ -366,7 +366,8 @@ final class Chores {
     assertThat(world.warns(Reason.UNARCHIVED_REVISIONS)).as("the warning").isEqualTo(isDown);
     world.backups.jobsFail = false;
     sim().scale(replicas);
-    world.runUntil(() -> world.backups.observe().savedRevision() == world.backups.cluster().data.revision());
+    world.runUntil(
+        () -> world.backups.observe().savedRevision() == world.backups.cluster().data.revision());
   }
 
   /// No pass runs meanwhile, and the new one remembers nothing.

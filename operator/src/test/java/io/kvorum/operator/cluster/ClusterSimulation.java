@@ -427,7 +427,14 @@ public final class ClusterSimulation {
     kubernetes.requests.put(
         name,
         new OperationRequest(
-            name, name, type, member, OperationRequest.Progress.NONE, null, confirmedClusterId, generation()));
+            name,
+            name,
+            type,
+            member,
+            OperationRequest.Progress.NONE,
+            null,
+            confirmedClusterId,
+            generation()));
     return name;
   }
 

@@ -313,7 +313,8 @@ final class CutOverSimulationTest {
     sim.world.follow(true, FaultScenario.NEVER);
     editSpec();
 
-    assertThat(sim.awaitEnd(sim.cutOver(Fence.ALARM, true))).contains("kubectl kvorum rollout demo");
+    assertThat(sim.awaitEnd(sim.cutOver(Fence.ALARM, true)))
+        .contains("kubectl kvorum rollout demo");
     assertThat(sim.fenced).isFalse();
   }
 

@@ -49,6 +49,7 @@ final class FakeMembers implements AutoCloseable {
 
   /// What every member reports.
   volatile long revision = 7;
+
   private volatile long leader;
 
   /// Forgets the cluster. The servers stay, because each needs an address.

@@ -163,7 +163,8 @@ final class PlanScript {
             .orElse("")
         + LastBackupRules.unarchived(new Situation(desired(), observed()))
             .filter(_ -> step instanceof Step.Done)
-            .map(warning -> "\nWarning %s — %s".formatted(warning.reason().text(), warning.message()))
+            .map(warning ->
+                "\nWarning %s — %s".formatted(warning.reason().text(), warning.message()))
             .orElse("");
   }
 

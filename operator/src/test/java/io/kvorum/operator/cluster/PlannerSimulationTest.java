@@ -422,7 +422,16 @@ final class PlannerSimulationTest {
     ClusterRecord l = o.clusterRecord();
     var forgot =
         new ClusterRecord(
-            false, null, l.lastSerial(), l.change(), null, null, 0, l.origin(), l.lastSeen(), l.hibernation());
+            false,
+            null,
+            l.lastSerial(),
+            l.change(),
+            null,
+            null,
+            0,
+            l.origin(),
+            l.lastSeen(),
+            l.hibernation());
     var noIds = new ArrayList<ObservedMember>();
     for (ObservedMember m : o.members()) {
       noIds.add(

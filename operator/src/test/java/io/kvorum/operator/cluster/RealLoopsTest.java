@@ -289,7 +289,8 @@ final class RealLoopsTest {
     assertThat(loops.now).isBefore(began.plus(LastBackupRules.LIMIT).plusSeconds(120));
     loops.restartOperator();
     loops.runFor(Duration.ofMinutes(1));
-    assertThat(loops.api.list(StoreBackupSchedule.class).getFirst().getStatus().unarchivedRevisions())
+    assertThat(
+            loops.api.list(StoreBackupSchedule.class).getFirst().getStatus().unarchivedRevisions())
         .isEqualTo(isBroken ? 4 : 0);
     assertThat(String.valueOf(status().warnings()))
         .matches(isBroken ? ".*no backup holds the last 4 revisions.*" : "null");

@@ -252,7 +252,8 @@ final class SpecEditsTest {
   private static boolean complains(ManifestSimulation sim) {
     StoreClusterStatus status = sim.status();
     return !ConditionList.holds(status.conditions(), ConditionType.READY)
-        || (status.warnings() != null && !SpecWarnings.of(sim.settings).containsAll(status.warnings()));
+        || (status.warnings() != null
+            && !SpecWarnings.of(sim.settings).containsAll(status.warnings()));
   }
 
   /// The quorum may be lost until the Pod is back, because another member may be trying the value.

@@ -48,7 +48,11 @@ class PerformancePageTest {
   private record Rounds(double median, double lowest, double highest) {
     static Rounds of(JsonNode system) {
       var all =
-          system.required("rounds").valueStream().mapToDouble(JsonNode::asDouble).summaryStatistics();
+          system
+              .required("rounds")
+              .valueStream()
+              .mapToDouble(JsonNode::asDouble)
+              .summaryStatistics();
       return new Rounds(system.required("median").asDouble(), all.getMin(), all.getMax());
     }
 

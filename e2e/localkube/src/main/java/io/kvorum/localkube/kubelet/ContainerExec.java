@@ -32,7 +32,8 @@ final class ContainerExec {
     if (ended) {
       throw new IOException("the container has ended");
     }
-    Process process = processes.startBeside(container, container.line().exec(command, image, place));
+    Process process =
+        processes.startBeside(container, container.line().exec(command, image, place));
     running.add(process);
     var _ = process.onExit().thenAccept(this::exited);
     return process;

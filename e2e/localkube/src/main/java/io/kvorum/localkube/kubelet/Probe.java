@@ -54,7 +54,8 @@ record Probe(
                 (int) Json.number(probe, 3, "failureThreshold")));
   }
 
-  private static Check check(JsonNode container, JsonNode probe, String address, ContainerExec inside) {
+  private static Check check(
+      JsonNode container, JsonNode probe, String address, ContainerExec inside) {
     if (Json.has(probe, "httpGet")) {
       String scheme = Json.lower(Json.text(probe, "httpGet", "scheme"));
       String path = Json.text(probe, "httpGet", "path");

@@ -163,25 +163,35 @@ final class ChartsIT {
 
   /// The parent chart is made of the two examples in the README.
   @Test
-  void asADependency_itHasNamesOfItsOwn_andTellsTheParentItsEndpoint(@TempDir Path directory) throws IOException {
+  void asADependency_itHasNamesOfItsOwn_andTellsTheParentItsEndpoint(@TempDir Path directory)
+      throws IOException {
     List<Page.Block> examples = Page.read("manifests/charts/kvorum-cluster/README.md").blocks();
     Path parent = Files.createDirectories(directory.resolve("parent/templates")).getParent();
     Files.createSymbolicLink(directory.resolve("kvorum-cluster"), Chart.CLUSTER.directory());
-    Files.writeString(parent.resolve("Chart.yaml"), "apiVersion: v2\nname: parent\nversion: 7.0.0\n" + examples.get(1).text());
+    Files.writeString(
+        parent.resolve("Chart.yaml"),
+        "apiVersion: v2\nname: parent\nversion: 7.0.0\n" + examples.get(1).text());
     Files.writeString(parent.resolve("values.yaml"), examples.get(2).text());
     Files.writeString(
         parent.resolve("templates/settings.yaml"),
         "{kind: ConfigMap, metadata: {name: settings}, data: {url: '{{ include \"kvorum-cluster.endpoint\" .Subcharts.etcd }}'}}");
-    Program.Launch template = KubernetesTools.helm("template", "blue", parent.toString(), "--namespace=shop", "--dependency-update");
+    Program.Launch template =
+        KubernetesTools.helm(
+            "template", "blue", parent.toString(), "--namespace=shop", "--dependency-update");
 
     Program.Result result = template.run(BOUND);
 
     assertThat(result.exitCode()).as(result.errors()).isZero();
     assertThat(result.output())
         .contains(
-            "https://blue-etcd.shop.svc:2379", "name: \"blue-etcd\"", "name: blue-app", "prefix: shop/blue", "kind: StoreBackupSchedule")
+            "https://blue-etcd.shop.svc:2379",
+            "name: \"blue-etcd\"",
+            "name: blue-app",
+            "prefix: shop/blue",
+            "kind: StoreBackupSchedule")
         .doesNotContain("7.0.0", "{{");
-    assertThat(template.with("--set=etcd.enabled=false").run(BOUND).output()).doesNotContain("kind: Store");
+    assertThat(template.with("--set=etcd.enabled=false").run(BOUND).output())
+        .doesNotContain("kind: Store");
   }
 
   @Test

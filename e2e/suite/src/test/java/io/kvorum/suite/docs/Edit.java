@@ -25,7 +25,8 @@ public record Edit(String position, String file, List<String> before, List<Strin
       String position = page + ":" + (firstLine + at);
       Matcher head = HEAD.matcher(lines.get(at++));
       assertThat(head.matches()).as("%s: a diff must begin with @@ FILE @@", position).isTrue();
-      List<String> hunk = lines.stream().skip(at).takeWhile(HEAD.asMatchPredicate().negate()).toList();
+      List<String> hunk =
+          lines.stream().skip(at).takeWhile(HEAD.asMatchPredicate().negate()).toList();
       at += hunk.size();
       edits.add(new Edit(position, head.group(1), without("+", hunk), without("-", hunk)));
     }
@@ -33,7 +34,10 @@ public record Edit(String position, String file, List<String> before, List<Strin
   }
 
   private static List<String> without(String sign, List<String> hunk) {
-    return hunk.stream().filter(line -> !line.startsWith(sign)).map(line -> line.substring(1)).toList();
+    return hunk.stream()
+        .filter(line -> !line.startsWith(sign))
+        .map(line -> line.substring(1))
+        .toList();
   }
 
   /// Returns the edited text. The reader must find exactly one place for the edit.

@@ -19,7 +19,8 @@ import java.util.stream.Collectors;
 public record Page(String path, List<Block> blocks) {
 
   private static final String FENCE = "```";
-  private static final Pattern FILE_NAME = Pattern.compile("(?:#|//) ([\\w-]+\\.(?:yaml|go|java|py|js))");
+  private static final Pattern FILE_NAME =
+      Pattern.compile("(?:#|//) ([\\w-]+\\.(?:yaml|go|java|py|js))");
 
   /// A fenced block, without its fences and their indentation.
   ///
@@ -78,7 +79,13 @@ public record Page(String path, List<Block> blocks) {
             String.join("\n", lines.subList(opening, at)).stripIndent().lines().toList();
         String language = fenced.getFirst().strip().substring(FENCE.length());
         blocks.add(
-            new Block(path, opening + 2, heading, warnings.toString(), language, fenced.subList(1, fenced.size())));
+            new Block(
+                path,
+                opening + 2,
+                heading,
+                warnings.toString(),
+                language,
+                fenced.subList(1, fenced.size())));
         opening = -1;
       } else if (opening < 0 && line.strip().startsWith(FENCE)) {
         opening = at;

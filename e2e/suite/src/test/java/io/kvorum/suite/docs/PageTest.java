@@ -70,7 +70,9 @@ final class PageTest {
   @Test
   void diffBlock_editsTheOnePlaceThatHasItsLines() {
     Page.Block block =
-        Page.parse("guide.md", "> [!WARNING]\n> Care.\n```diff\n@@ a.yaml @@\n a\n-b\n+c\n@@ b.yaml @@\n-d\n```")
+        Page.parse(
+                "guide.md",
+                "> [!WARNING]\n> Care.\n```diff\n@@ a.yaml @@\n a\n-b\n+c\n@@ b.yaml @@\n-d\n```")
             .blocks()
             .getFirst();
     Edit edit = block.edits().getFirst();

@@ -33,11 +33,7 @@ abstract class CloudBackupScenario {
   /// @param destination a destination with the prefix `prod` and the Secret `cloud`
   /// @param advice a part of what the schedule must say about the wrong credential
   record Cloud(
-      String destination,
-      Credential wrong,
-      String advice,
-      Credential writer,
-      Credential reader) {}
+      String destination, Credential wrong, String advice, Credential writer, Credential reader) {}
 
   private final BackupFixture trial;
   private final Kubernetes kubernetes;

@@ -8,6 +8,7 @@ import io.kvorum.suite.docs.Page;
 import io.kvorum.testkit.Program;
 import io.kvorum.testkit.ProjectRoot;
 import io.kvorum.testkit.azure.AzureServer;
+import io.kvorum.testkit.gcs.GcsServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,6 +29,7 @@ final class GuideReader implements AutoCloseable {
   private final List<String> problems = new ArrayList<>();
   private final long startNanos = System.nanoTime();
   private @Nullable AzureServer azure;
+  private @Nullable GcsServer gcs;
 
   private record Replacement(Pattern pattern, String with) {}
 
@@ -52,14 +54,15 @@ final class GuideReader implements AutoCloseable {
   GuideReader givenEtcd() throws IOException {
     kubernetes.needsUpstreamEtcd();
     kubernetes.apply(
-        Files.readString(ProjectRoot.find().resolve("e2e/suite/src/test/resources/guide-etcd.yaml")));
+        Files.readString(
+            ProjectRoot.find().resolve("e2e/suite/src/test/resources/guide-etcd.yaml")));
     return given("kubectl wait sts/etcd --for=jsonpath={.status.readyReplicas}=3 --timeout=10m")
         .given("etcd=$(kubectl get service/etcd -o jsonpath='{.spec.clusterIP}')")
         .given("etcdctl --endpoints $etcd:2379 put greeting hello");
   }
 
-  /// Provides the libraries that the examples of docs/run/connect.md need,
-  /// and timeouts that suit a busy machine.
+  /// Provides the libraries that the examples of docs/run/connect.md need, and timeouts that suit a
+  /// busy machine.
   GuideReader givenClientLibraries() {
     Program.needs("etcdctl", "go-run-with-etcd", "python-with-etcd", "node-with-etcd");
     return given(
@@ -82,6 +85,13 @@ final class GuideReader implements AutoCloseable {
             "account: %s, endpoint: '%s'".formatted(AzureServer.ACCOUNT, azure.endpoint()));
   }
 
+  /// Provides the bucket `backups` on Google Cloud Storage, and a service account's `key.json`.
+  GuideReader givenGcs() throws IOException {
+    gcs = new GcsServer();
+    terminal.save("key.json", gcs.key(GcsServer.WRITER));
+    return replacing("gcs: \\{", "gcs: {endpoint: '%s', ".formatted(gcs.endpoint()));
+  }
+
   /// Replaces a placeholder in all files and commands, as `String.replaceAll` does.
   GuideReader replacing(String regex, String with) {
     replacements.add(new Replacement(Pattern.compile(regex), with));
@@ -92,8 +102,8 @@ final class GuideReader implements AutoCloseable {
     follow(name, (_, _) -> {});
   }
 
-  /// Follows a page of docs/run from top to bottom, and calls `after` after each command. It stops at
-  /// a command that fails, but goes on after other output than the page shows.
+  /// Follows a page of docs/run from top to bottom, and calls `after` after each command. It stops
+  /// at a command that fails, but goes on after other output than the page shows.
   void follow(String name, BiConsumer<Page.Block, Command> after) throws IOException {
     Page page = Page.read("docs/run/" + name);
     assertThat(page.commands()).as("the commands of %s", page.path()).isNotEmpty();
@@ -103,7 +113,8 @@ final class GuideReader implements AutoCloseable {
       }
       for (Edit edit : block.edits()) {
         var local =
-            new Edit(edit.position(), edit.file(), localized(edit.before()), localized(edit.after()));
+            new Edit(
+                edit.position(), edit.file(), localized(edit.before()), localized(edit.after()));
         terminal.save(edit.file(), local.applyTo(terminal.read(edit.file())));
       }
       for (Command command : block.commands()) {
@@ -121,7 +132,9 @@ final class GuideReader implements AutoCloseable {
   }
 
   private void type(Command command) {
-    System.out.printf("# %s at %d s%n$ %s%n", command.position(), (System.nanoTime() - startNanos) / 1_000_000_000, command.text());
+    System.out.printf(
+        "# %s at %d s%n$ %s%n",
+        command.position(), (System.nanoTime() - startNanos) / 1_000_000_000, command.text());
     Terminal.Result result = terminal.run(localized(command.text()));
     String output = result.output();
     System.out.print(output);
@@ -157,6 +170,9 @@ final class GuideReader implements AutoCloseable {
     terminal.close();
     if (azure != null) {
       azure.close();
+    }
+    if (gcs != null) {
+      gcs.close();
     }
   }
 }

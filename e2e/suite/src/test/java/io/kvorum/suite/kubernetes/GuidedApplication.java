@@ -39,7 +39,11 @@ final class GuidedApplication {
   /// The application must work after each command, unless the page has warned that it will not.
   void after(Page.Block block, Command command) {
     if (!block.warnings().contains("application")) {
-      Await.until("the application works after " + command.position(), BOUND, Duration.ofSeconds(1), () -> !write().isEmpty());
+      Await.until(
+          "the application works after " + command.position(),
+          BOUND,
+          Duration.ofSeconds(1),
+          () -> !write().isEmpty());
     }
   }
 
@@ -53,12 +57,17 @@ final class GuidedApplication {
         () -> {
           String value = write();
           String pod = pod().at("/metadata/name").asText();
-          return kubernetes.tryKubectl("", "logs", pod, "--namespace=shop").output().contains(value);
+          return kubernetes
+              .tryKubectl("", "logs", pod, "--namespace=shop")
+              .output()
+              .contains(value);
         });
     Await.until(
         "the cluster and its schedule ask for nothing after " + guide,
         BOUND,
-        () -> asksForNothing("storeclusters/orders") && asksForNothing("storebackupschedules/orders"));
+        () ->
+            asksForNothing("storeclusters/orders")
+                && asksForNothing("storebackupschedules/orders"));
   }
 
   private boolean asksForNothing(String path) {
@@ -77,7 +86,8 @@ final class GuidedApplication {
     Map<String, String> secret = secret(Kubernetes.Container.of(pod()).id());
     var anonymous = new HashMap<>(secret);
     anonymous.remove("password");
-    String address = kubernetes.get(CORE + "services/orders-client").at("/spec/clusterIP").asText() + ":2379";
+    String address =
+        kubernetes.get(CORE + "services/orders-client").at("/spec/clusterIP").asText() + ":2379";
     String value = "write " + ++writes + ".";
     try (var client = new UserClient(secret, address);
         var stranger = new UserClient(anonymous, address)) {
@@ -108,7 +118,8 @@ final class GuidedApplication {
   private Map<String, String> secret(String container) throws IOException {
     if (!secrets.containsKey(container)) {
       var variables = new HashMap<String, String>();
-      for (String variable : Files.readString(Path.of("/proc", container, "environ")).split("\0", -1)) {
+      for (String variable :
+          Files.readString(Path.of("/proc", container, "environ")).split("\0", -1)) {
         int equals = variable.indexOf('=');
         variables.put(variable.substring(0, Math.max(equals, 0)), variable.substring(equals + 1));
       }

@@ -27,7 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 /// `-Dguides=tls.md,users.md` follows only these between the first day and the disaster.
 @Tag("kubernetes")
 final class GuidesIT {
-  private static final List<String> FIRST_DAY = List.of("install.md", "production.md", "connect.md");
+  private static final List<String> FIRST_DAY =
+      List.of("install.md", "production.md", "connect.md");
   private static final String DISASTER = "restore-cluster.md";
   private static final String END = "uninstall.md";
 
@@ -90,8 +91,11 @@ final class GuidesIT {
     try (var kubernetes = LocalKubernetes.start(directory.resolve("state"), "--no-operator");
         var reader = new GuideReader(kubernetes, directory)) {
       String closed =
-          LocalDate.now(ZoneOffset.UTC).plusDays(3).getDayOfWeek().getDisplayName(TextStyle.SHORT, Locale.ENGLISH);
-      reader.givenClientLibraries().givenAzure().replacing("Sat, Sun", closed);
+          LocalDate.now(ZoneOffset.UTC)
+              .plusDays(3)
+              .getDayOfWeek()
+              .getDisplayName(TextStyle.SHORT, Locale.ENGLISH);
+      reader.givenClientLibraries().givenAzure().givenGcs().replacing("Sat, Sun", closed);
       for (String page : FIRST_DAY) {
         reader.follow(page);
       }

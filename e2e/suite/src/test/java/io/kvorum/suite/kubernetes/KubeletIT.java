@@ -182,8 +182,8 @@ final class KubeletIT {
   /// Nightly, because it starts s3proxy and several JVMs.
   @Test
   @Tag("nightly")
-  void ctlInAMember_backsUpToTheBucket_withAnyKeys_unlessItNamesAnEndpoint(
-      @TempDir Path directory) throws IOException {
+  void ctlInAMember_backsUpToTheBucket_withAnyKeys_unlessItNamesAnEndpoint(@TempDir Path directory)
+      throws IOException {
     deploy(
         "member",
         """
@@ -342,8 +342,7 @@ final class KubeletIT {
   }
 
   /// A connection to the local port reaches the server, and carries data and its end both ways.
-  private static void assertConnects(int port, ServerSocket server)
-      throws IOException {
+  private static void assertConnects(int port, ServerSocket server) throws IOException {
     try (var client = new Socket(InetAddress.getLoopbackAddress(), port)) {
       client.setSoTimeout((int) BOUND.toMillis());
       client.getOutputStream().write(new byte[] {1, 2, 3});

@@ -69,8 +69,7 @@ final class LargeClusterIT {
   private static final Duration BOUND = BackupFixture.BOUND.plusSeconds(MEGABYTES / 2);
   private static final String CLUSTER = "storeclusters/large";
   private static final Pattern PROGRESS =
-      Pattern.compile(
-          "[^:;]+: \\d+%|(?<=is running:)[^;]+|\\d+ of \\d+ (done|are still hashing)");
+      Pattern.compile("[^:;]+: \\d+%|(?<=is running:)[^;]+|\\d+ of \\d+ (done|are still hashing)");
 
   /// What a step promises to the client.
   private enum Writes {

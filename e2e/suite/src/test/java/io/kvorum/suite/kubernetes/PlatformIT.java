@@ -193,7 +193,8 @@ final class PlatformIT {
     kubernetes.loseVolume("copy-2");
     trial.awaitReason("storeclusters/copy", "NoQuorum");
 
-    assertThat(plugin("recover", "copy")).contains("copy-1 has the newest data", "its volume is gone");
+    assertThat(plugin("recover", "copy"))
+        .contains("copy-1 has the newest data", "its volume is gone");
     plugin("recover", "copy", "--survivor", "copy-1", "--confirm-cluster-id", id);
     kubernetes.awaitCondition("copy", "Ready", "");
     assertWasRestored("copy-3");

@@ -36,7 +36,8 @@ final class RestoreDrillIT {
 
   @Test
   void drills_leaveProductionsBackups_andAPersonConfirmsAMove() throws IOException {
-    String backUp = Page.read("docs/run/drills.md").blockUnder("If the drill makes backups too").script();
+    String backUp =
+        Page.read("docs/run/drills.md").blockUnder("If the drill makes backups too").script();
     String supersede = Page.read("docs/run/forks.md").blockUnder("Choose").script();
     try (S3Server s3 = new S3Server(directory)) {
       Path bucket = s3.createBucket("backups");

@@ -27,7 +27,8 @@ final class SamplesIT {
     var manifests = new ArrayList<String>();
     try (Stream<Path> files = Files.list(ProjectRoot.find().resolve("manifests/samples"))) {
       for (Path file : files.filter(each -> !each.toString().endsWith("-values.yaml")).toList()) {
-        Chart.objects(Files.readString(file)).forEach(object -> manifests.add(complete((ObjectNode) object).toString()));
+        Chart.objects(Files.readString(file))
+            .forEach(object -> manifests.add(complete((ObjectNode) object).toString()));
       }
     }
 
@@ -63,7 +64,9 @@ final class SamplesIT {
         continue;
       }
       for (JsonNode example : Chart.objects(block.text())) {
-        if (example.has("kind") || example.has("destination") || (example.has("spec") && !example.has("backups"))) {
+        if (example.has("kind")
+            || example.has("destination")
+            || (example.has("spec") && !example.has("backups"))) {
           manifests.add(complete((ObjectNode) example).toString());
         }
       }

@@ -80,8 +80,10 @@ final class SoakCluster implements Closeable {
 
   private void form() throws IOException {
     String sample =
-        Files.readString(ProjectRoot.find().resolve("manifests/samples/production.yaml")).split("---", 2)[0];
-    // All that differs from the sample's StoreCluster, as a merge patch. The default compaction would wait for
+        Files.readString(ProjectRoot.find().resolve("manifests/samples/production.yaml"))
+            .split("---", 2)[0];
+    // All that differs from the sample's StoreCluster, as a merge patch. The default compaction
+    // would wait for
     // gigabytes of history.
     String changes =
         """

@@ -34,8 +34,8 @@ final class GcsCommandsIT {
       assertThat(ctl(gcs, backup).environment("NO_GCE_CHECK", "true").run(BOUND).errors())
           .contains("found no credentials for Google Cloud Storage");
 
-      gcs.filter((head, google) ->
-          head.contains("/token") ? GcsServer.json(403, "") : google.call());
+      gcs.filter(
+          (head, google) -> head.contains("/token") ? GcsServer.json(403, "") : google.call());
       assertThat(ctl(gcs, backup).run(BOUND).errors())
           .contains("got no access token: Google answered 403", "workload identity may use");
 

@@ -22,8 +22,8 @@ import java.util.regex.Pattern;
 /// fake-gcs-server with one bucket, behind a relay that can change each answer.
 ///
 /// The emulator has no credentials, and takes the question of how far an upload has come for its
-/// end. So the relay imitates these parts as Google documents them: the token endpoint, the metadata
-/// server, the check of tokens, and the status of an upload.
+/// end. So the relay imitates these parts as Google documents them: the token endpoint, the
+/// metadata server, the check of tokens, and the status of an upload.
 public final class GcsServer implements AutoCloseable {
 
   public static final String BUCKET = "backups";
@@ -37,8 +37,10 @@ public final class GcsServer implements AutoCloseable {
   private static final int RELAY_PORT = 4444;
   private static final Duration BOUND = Duration.ofMinutes(3);
   private static final Pattern UPLOAD = Pattern.compile("^PUT \\S*upload_id=(\\w+)");
-  private static final Pattern ASSERTION = Pattern.compile("assertion=([\\w-]+\\.([\\w-]+))\\.([\\w-]+)");
-  private static final Pattern ISSUER = Pattern.compile("\"iss\":\"(%s|%s)@".formatted(WRITER, READER));
+  private static final Pattern ASSERTION =
+      Pattern.compile("assertion=([\\w-]+\\.([\\w-]+))\\.([\\w-]+)");
+  private static final Pattern ISSUER =
+      Pattern.compile("\"iss\":\"(%s|%s)@".formatted(WRITER, READER));
 
   private final String host = Loopback.next(PORT, RELAY_PORT);
   private final KeyPair keys = newKeys();
@@ -75,10 +77,10 @@ public final class GcsServer implements AutoCloseable {
   /// Returns the key file of a service account, in one line. The account need not exist.
   public String key(String account) {
     return """
-        {"type": "service_account", "client_email": "%s@test.iam.gserviceaccount.com", \
-        "client_id": "1", "private_key_id": "1", "token_uri": "%s/token", \
-        "private_key": "-----BEGIN PRIVATE KEY-----\\n%s\\n-----END PRIVATE KEY-----\\n"}\
-        """
+    {"type": "service_account", "client_email": "%s@test.iam.gserviceaccount.com", \
+    "client_id": "1", "private_key_id": "1", "token_uri": "%s/token", \
+    "private_key": "-----BEGIN PRIVATE KEY-----\\n%s\\n-----END PRIVATE KEY-----\\n"}\
+    """
         .formatted(
             account,
             endpoint(),
@@ -107,14 +109,14 @@ public final class GcsServer implements AutoCloseable {
   /// Returns an answer with this body.
   public static byte[] json(int status, String body) {
     return """
-        HTTP/1.1 %d \r
-        Content-Type: application/json\r
-        Content-Length: %d\r
-        Metadata-Flavor: Google\r
-        Connection: close\r
-        \r
-        %s\
-        """
+    HTTP/1.1 %d \r
+    Content-Type: application/json\r
+    Content-Length: %d\r
+    Metadata-Flavor: Google\r
+    Connection: close\r
+    \r
+    %s\
+    """
         .formatted(status, body.getBytes(UTF_8).length, body)
         .getBytes(UTF_8);
   }
@@ -158,7 +160,8 @@ public final class GcsServer implements AutoCloseable {
         return token(issuer.group(1));
       }
     }
-    return json(400, "{\"error\": \"invalid_grant\", \"error_description\": \"account not found\"}");
+    return json(
+        400, "{\"error\": \"invalid_grant\", \"error_description\": \"account not found\"}");
   }
 
   private static byte[] metadata(String path) {

@@ -135,7 +135,10 @@ final class Activity {
                     .stream());
     return Stream.concat(
         snapshots,
-        cluster.result().failure().filter(_ -> !s.operationIsYoungerThan(EXPECTED_REJECTIONS))
+        cluster
+            .result()
+            .failure()
+            .filter(_ -> !s.operationIsYoungerThan(EXPECTED_REJECTIONS))
             .stream());
   }
 

@@ -209,7 +209,8 @@ final class Conditions {
             .map(opens -> awaitingWindow(pods, opens))
             .orElseGet(() ->
                 new Finding(
-                    Reason.PROGRESSING, pods + " still have the old settings; " + cluster.activity())));
+                    Reason.PROGRESSING,
+                    pods + " still have the old settings; " + cluster.activity())));
   }
 
   private Finding awaitingWindow(String pods, ZonedDateTime opens) {
@@ -260,8 +261,7 @@ final class Conditions {
       list.add(
           ConditionType.RECONCILING,
           false,
-          new Finding(
-              Reason.PAUSED, "no member is changed or repaired while spec.paused is true"));
+          new Finding(Reason.PAUSED, "no member is changed or repaired while spec.paused is true"));
     } else if (notReady == null || stall != null) {
       list.add(
           ConditionType.RECONCILING,

@@ -18,7 +18,8 @@ record BucketAddress(String scheme, String bucket, String prefix) {
               .formatted(uri, scheme));
     }
     String path = parts.length == 1 ? "" : parts[1].replaceAll("^/+|/+$", "");
-    return new BucketAddress(scheme, parts[0], path.isEmpty() ? "" : ObjectNames.checked(path) + "/");
+    return new BucketAddress(
+        scheme, parts[0], path.isEmpty() ? "" : ObjectNames.checked(path) + "/");
   }
 
   String key(String name) {

@@ -83,7 +83,8 @@ final class GcsDestination implements Destination {
 
   /// Returns the CRC32C of what it has sent. Closing the channel creates the object, so the channel
   /// stays open if the content fails.
-  private static int send(byte[] first, HashedContent rest, WriteChannel upload) throws IOException {
+  private static int send(byte[] first, HashedContent rest, WriteChannel upload)
+      throws IOException {
     var checksum = new CRC32C();
     upload.setChunkSize(CHUNK_BYTES);
     for (byte[] chunk = first; chunk.length > 0; chunk = rest.next(CHUNK_BYTES)) {

@@ -82,7 +82,8 @@ record GcsFailure(boolean isAboutToken, int status, String reason, String words)
     return reason.equals("objectUnderActiveHold") || reason.equals("retentionPolicyNotMet");
   }
 
-  /// Returns an exception without a cause, because the library's messages quote an upload's address.
+  /// Returns an exception without a cause, because the library's messages quote an upload's
+  /// address.
   ///
   /// @param task such as `read gs://bucket/name`
   DestinationException explain(String task, Target target) {
@@ -108,13 +109,13 @@ record GcsFailure(boolean isAboutToken, int status, String reason, String words)
 
   private Meaning meaningFor(Target target) {
     if (isLock()) {
-      return denied("the object is locked; wait until its retention or hold ends, or use a new prefix");
+      return denied(
+          "the object is locked; wait until its retention or hold ends, or use a new prefix");
     }
     return switch (status) {
       case 0 -> unavailable("check the endpoint and the network");
       case 401 -> denied("check that the service account and its key are enabled");
-      case 403 ->
-          denied("give the identity the role Storage Object User on the bucket");
+      case 403 -> denied("give the identity the role Storage Object User on the bucket");
       case 404, 410 ->
           switch (target) {
             case BUCKET -> new Meaning(Kind.NO_SUCH_BUCKET, "create the bucket, or check its name");
@@ -125,7 +126,10 @@ record GcsFailure(boolean isAboutToken, int status, String reason, String words)
           };
       case 412 -> denied("check the policies of the bucket and of its organization");
       default ->
-          unavailable(mayPass() ? "try again later" : "try again, and check the bucket's settings if it fails again");
+          unavailable(
+              mayPass()
+                  ? "try again later"
+                  : "try again, and check the bucket's settings if it fails again");
     };
   }
 

@@ -6,7 +6,8 @@ import software.amazon.awssdk.services.s3.S3Client;
 /// What every call to a bucket needs.
 ///
 /// @param openedNanos a command opens its destination before any long work
-record S3Bucket(S3Client client, BucketAddress address, S3Attempts.Timing timing, long openedNanos) {
+record S3Bucket(
+    S3Client client, BucketAddress address, S3Attempts.Timing timing, long openedNanos) {
 
   String name() {
     return address.bucket();

@@ -213,7 +213,8 @@ final class GcsDestinationIT {
     }
     assertThat(destination.list("")).hasSize(1);
 
-    describeObjectsWith("'temporaryHold': false, 'retentionExpirationTime': '2020-01-01T00:00:00Z'");
+    describeObjectsWith(
+        "'temporaryHold': false, 'retentionExpirationTime': '2020-01-01T00:00:00Z'");
     assertThat(destination.delete("a")).isTrue();
     assertThat(destination.list("")).isEmpty();
   }
@@ -247,8 +248,7 @@ final class GcsDestinationIT {
           server.filter(HttpRelay.Filter.NONE);
           String input = test.input().strip();
           List<String> args = test.args();
-          String uri =
-              test.name().equals("address") ? args.getFirst() : BUCKET + "/p";
+          String uri = test.name().equals("address") ? args.getFirst() : BUCKET + "/p";
           Map<String, String> variables =
               switch (test.name()) {
                 case "variable" -> Map.of(args.getFirst(), input);
@@ -280,7 +280,8 @@ final class GcsDestinationIT {
 
   /// Gives this answer to the requests whose line begins with a match of `regex`.
   private void reject(String regex, byte[] answer) {
-    server.filter((head, google) -> head.matches("(" + regex + ")(?s:.*)") ? answer : google.call());
+    server.filter(
+        (head, google) -> head.matches("(" + regex + ")(?s:.*)") ? answer : google.call());
   }
 
   private boolean create(String name, byte[] content) {

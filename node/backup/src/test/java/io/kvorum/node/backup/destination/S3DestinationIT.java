@@ -307,7 +307,8 @@ final class S3DestinationIT {
 
       assertThat(
               listing(
-                  new S3Destination(BucketAddress.parse("s3://b"), there, () -> credentials, hasty)))
+                  new S3Destination(
+                      BucketAddress.parse("s3://b"), there, () -> credentials, hasty)))
           .startsWith("UNAVAILABLE")
           .contains("in 3 attempts: no answer within");
     }

@@ -325,7 +325,10 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         "Linearizable reads that waited more than 500 ms for the read index.",
         c -> c.readsSlow);
     total("etcd_server_read_indexes_failed_total", "Reads that failed.", c -> c.readsFailed);
-    total("kvorum_holds_broken_total", "Times that history which was kept for the next delta backup grew too large and was dropped.", c -> c.holdsBroken);
+    total(
+        "kvorum_holds_broken_total",
+        "Times that history which was kept for the next delta backup grew too large and was dropped.",
+        c -> c.holdsBroken);
     registerDurations();
     total("etcd_debugging_server_lease_expired_total", "Leases expired.", c -> c.leasesExpired);
     total("etcd_debugging_lease_granted_total", "Leases granted.", c -> c.leasesGranted);
