@@ -77,8 +77,9 @@ spec:
                 properties:
                   interval:
                     default: 5m
-                    description: Time between deltas. While the revision does not
-                      change, it is at least an hour.
+                    description: Time between deltas, and so about how long a span
+                      of writes you can lose if all volumes are lost. While nothing
+                      is written, deltas are at least an hour apart.
                     format: duration
                     maxLength: 28
                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
@@ -94,8 +95,10 @@ spec:
                     - type: integer
                     - type: string
                     default: 1Gi
-                    description: How much compacted history the members keep until
-                      it is saved.
+                    description: 'A delta needs every change since the last backup,
+                      so the members keep those changes even after a compaction, up
+                      to this size. Beyond it they drop them: the next backup is then
+                      a full one, and the revisions in between cannot be restored.'
                     minimum: 1.0
                     pattern: ^[0-9]{1,15}(\.[0-9]{1,3})? ?([A-DF-Za-df-z][A-Za-z]{0,4})?$
                     x-kubernetes-int-or-string: true
@@ -285,8 +288,9 @@ spec:
                     x)'
               firstBackup:
                 default: Immediate
-                description: Scheduled lets the first backup wait for the schedule,
-                  unless the cluster was restored or imported.
+                description: When the first backup is made. With Immediate it is made
+                  at once. With Scheduled the cluster has no backup until the first
+                  time in schedule, unless it was restored or imported.
                 enum:
                 - Scheduled
                 - Immediate
@@ -446,8 +450,9 @@ spec:
                   keep:
                     daily: 7
                     weekly: 4
-                description: Which full backups are kept. The newest and the newest
-                  verified one always are. Weekly and monthly rules keep no deltas.
+                description: Which full backups are kept. The newest one and the newest
+                  verified one are always kept. A backup that only a weekly or monthly
+                  rule keeps loses its deltas, so it restores only to its own revision.
                 properties:
                   keep:
                     description: Keep the newest full backup of each hour, day, week
@@ -658,9 +663,10 @@ spec:
                 format: date-time
                 type: string
               unarchivedRevisions:
-                description: Number of revisions that are in no backup yet. It is
-                  updated twice a minute. While the cluster is hibernated, it counts
-                  up to the last revision that the operator saw.
+                description: Number of revisions that are in no backup yet, and that
+                  a restore would therefore lose. It is updated twice a minute. While
+                  the cluster is hibernated, it counts up to the last revision that
+                  the operator saw.
                 format: int64
                 type: integer
               verified:

@@ -5,6 +5,7 @@ import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.members.RolloutRules;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.MaintenanceWindow;
 import io.kvorum.operator.model.MemberDetails;
