@@ -1,6 +1,6 @@
 package io.kvorum.suite.kubernetes;
 
-import static java.util.Comparator.comparing;
+import static java.util.Comparator.comparingInt;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -24,7 +24,7 @@ abstract class CloudBackupScenario {
 
     /// The longest run of Base64 in the value, which no message may quote.
     String secret() {
-      return Stream.of(value.split("[^A-Za-z0-9+/]")).max(comparing(String::length)).orElseThrow();
+      return Stream.of(value.split("[^A-Za-z0-9+/]")).max(comparingInt(String::length)).orElseThrow();
     }
   }
 

@@ -274,7 +274,7 @@ final class GcsDestinationIT {
                 var _ = failing.read(name);
               });
           assertThat(failure).hasNoCause();
-          return failure.kind() + " " + failure.getMessage().replace("/" + name, "/a");
+          return (failure.kind() + " " + failure.getMessage()).replace("/" + name, "/a");
         });
   }
 
