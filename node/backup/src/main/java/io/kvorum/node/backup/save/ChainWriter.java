@@ -61,7 +61,7 @@ record ChainWriter(
   }
 
   private static String compacted(BackupManifest newest) {
-    return ("the store has compacted its history since revision %d; to avoid such a gap, back up more often, or let the store keep more unsaved history (--hold-bytes)")
+    return "the store has compacted its history since revision %d; to avoid such a gap, back up more often, or let the store keep more unsaved history (--hold-bytes)"
         .formatted(newest.backup().revision());
   }
 
