@@ -44,10 +44,9 @@ final class SpecWarningsTest {
     Golden.script(
         ProjectRoot.find().resolve("operator/src/test/resources/edits/warnings.txt"),
         command -> {
-          String object = "{kind: %s, metadata: {name: demo, namespace: default}, spec: {%s}}";
           var lines = new ArrayList<String>();
           for (String spec : command.input().lines().toList()) {
-            List<Finding> found = warnings(YAML.readTree(object.formatted(command.name(), spec)));
+            List<Finding> found = warnings(YAML.readTree("{kind: %s, metadata: {name: demo, namespace: default}, spec: {%s}}".formatted(command.name(), spec)));
             lines.add(
                 found.isEmpty()
                     ? "none"

@@ -55,10 +55,6 @@ final class RealLoops implements AutoCloseable {
   private static final KubernetesClient UNCONNECTED = KubernetesClients.of(Config.empty());
   private static final Duration ROUND = Duration.ofSeconds(5);
   private static final int MAX_ROUNDS = 2_000;
-  private static final String BACKUP_RESULT =
-      """
-      {"kind": "Full", "name": "7-a", "clusterID": "c1", "timeline": "c1-2", "revision": %d}\
-      """;
 
   private final FakeMembers members;
   private final List<AdminClient> connections = new ArrayList<>();
@@ -247,8 +243,13 @@ final class RealLoops implements AutoCloseable {
       return "status: {phase: Pending, conditions: []}";
     }
     if (!pod.getMetadata().getLabels().containsKey(Labels.ROLE)) {
+      String result =
+          """
+          {"kind": "Full", "name": "7-a", "clusterID": "c1", "timeline": "c1-2", "revision": %d}\
+          """
+              .formatted(members.revision);
       return "spec: {nodeName: any}\nstatus: {containerStatuses: [{name: store, state: {terminated: {exitCode: 0, message: '%s'}}}]}"
-          .formatted(BACKUP_RESULT.formatted(members.revision));
+          .formatted(result);
     }
     return "spec: {nodeName: %s}\nstatus: {phase: Running, podIP: %s, conditions: [{type: Ready, status: 'True'}]}"
         .formatted("node-of-" + name, members.start(name));

@@ -279,7 +279,8 @@ final class RealLoopsTest {
     form(1);
     schedule(loops);
     loops.awaitReady("storebackupschedules/nightly");
-    members.revision += 4;
+    long saved = members.revision;
+    members.revision = saved + 4;
     reject(isBroken ? "POST .*/jobs" : "", 500, WEBHOOK);
     Instant began = loops.now;
 

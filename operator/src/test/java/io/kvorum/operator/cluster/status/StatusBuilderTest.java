@@ -142,7 +142,7 @@ final class StatusBuilderTest {
         SETTINGS,
         observed,
         Map.of(),
-        new StepResult(new Decision(step, List.of()), outcome, null, null, null));
+        new StepResult(new Decision(step, List.of()), outcome, null, null, List.of()));
   }
 
   @Test
