@@ -33,7 +33,8 @@ public final class LastBackupRules {
 
   private LastBackupRules() {}
 
-  /// The steps that come before [RepairRules#hibernate] stops a member, and on waking.
+  /// The steps that come before [RepairRules#hibernate] stops a member, and on waking. A record
+  /// that the backup needs is followed by a wait, or the members would stop if a webhook rejected it.
   public static Stream<Step> next(Situation s) {
     Hibernation recorded = s.clusterRecord().hibernation();
     if (s.desired().replicas() > 0) {
@@ -45,14 +46,15 @@ public final class LastBackupRules {
       return Stream.empty();
     }
     if (recorded != null) {
-      return recorded.stopsMembers() ? Stream.empty() : Stream.of(await(s, recorded));
+      return recorded.stopsMembers() ? Stream.empty() : await(s, recorded);
     }
     return mayBegin(s)
         ? Stream.of(
             save(
                 s.clusterRecord(),
                 new Hibernation(s.observed().now(), null, false),
-                "spec.replicas is 0, so the data is saved before the members stop"))
+                "spec.replicas is 0, so the data is saved before the members stop"),
+            new Step.Wait("the members keep running until the operator can ask for a last backup"))
         : Stream.empty();
   }
 
@@ -74,28 +76,32 @@ public final class LastBackupRules {
     return pods >= Situation.quorum(voters.size());
   }
 
-  private static Step await(Situation s, Hibernation recorded) {
+  private static Stream<Step> await(Situation s, Hibernation recorded) {
     Optional<String> awaited = awaited(s, recorded.revision());
     if (awaited.isEmpty()) {
-      return stop(s, recorded, "no schedule has a backup left to make");
+      return Stream.of(stop(s, recorded, "no schedule has a backup left to make"));
     }
     if (!hasPodsForAQuorum(s)) {
-      return stop(s, recorded, "too few of them have a Pod for a last backup");
+      return Stream.of(stop(s, recorded, "too few of them have a Pod for a last backup"));
     }
     // The clock may be set back.
     if (Duration.between(recorded.since(), s.observed().now()).abs().compareTo(LIMIT) >= 0) {
-      return stop(s, recorded, "the last backup was not made in time");
+      return Stream.of(stop(s, recorded, "the last backup was not made in time"));
     }
+    var wait =
+        new Step.Wait(
+            "the members keep running for up to %d minutes, until %s"
+                .formatted(LIMIT.toMinutes(), awaited.get()));
     if (recorded.revision() == null && s.hasQuorum()) {
       long revision = s.observed().recovery().highestRevision();
-      return save(
-          s.clusterRecord(),
-          new Hibernation(recorded.since(), revision, false),
-          "recording the revision that the last backup must hold");
+      return Stream.of(
+          save(
+              s.clusterRecord(),
+              new Hibernation(recorded.since(), revision, false),
+              "recording the revision that the last backup must hold"),
+          wait);
     }
-    return new Step.Wait(
-        "the members keep running for up to %d minutes, until %s"
-            .formatted(LIMIT.toMinutes(), awaited.get()));
+    return Stream.of(wait);
   }
 
   /// What has yet to happen before the revision is saved; empty if nothing has.

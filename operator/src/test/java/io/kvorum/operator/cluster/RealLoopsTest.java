@@ -13,6 +13,7 @@ import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.StoreOperation;
+import io.kvorum.crds.StoreState;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.crds.StoreUserSpec;
 import io.kvorum.operator.cluster.InMemoryApi.Answer;
@@ -294,6 +295,27 @@ final class RealLoopsTest {
         .isEqualTo(isBroken ? 4 : 0);
     assertThat(String.valueOf(status().warnings()))
         .matches(isBroken ? ".*no backup holds the last 4 revisions.*" : "null");
+  }
+
+  @ParameterizedTest(name = "the wait has begun: {0}")
+  @ValueSource(booleans = {false, true})
+  void hibernation_savesFirst_thoughAWebhookPauses(boolean hasBegun) {
+    form(1);
+    schedule(loops);
+    loops.awaitReady("storebackupschedules/nightly");
+    members.revision += 4;
+
+    loops.edit("replicas: 0");
+    if (hasBegun) {
+      loops.runUntil(
+          () -> Serialization.asJson(loops.api.list(StoreState.class)).contains("stopsMembers"));
+    }
+    reject("PUT .*/storestates/.*", 500, WEBHOOK);
+    loops.runFor(Duration.ofSeconds(20));
+    reject("", 0, "");
+    loops.runUntil(() -> status().health() == Health.HIBERNATED);
+
+    assertThat(status().warnings()).isNull();
   }
 
   /// The operator crashes after every step. A new one first takes three passes to apply the
