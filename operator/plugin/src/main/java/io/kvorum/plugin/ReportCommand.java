@@ -106,7 +106,7 @@ final class ReportCommand implements Runnable {
     files.put(
         "status.txt",
         StatusView.of(cluster, OperationMapper.requests(operations))
-            .with(schedules)
+            .with(schedules, List.of())
             .asOf(cluster, now)
             .text(now));
     for (Class<? extends HasMetadata> type :

@@ -1,6 +1,5 @@
 package io.kvorum.plugin;
 
-import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.operator.cluster.OperationMapper;
 import java.io.PrintWriter;
 import java.time.Instant;
@@ -54,13 +53,10 @@ final class StatusCommand implements Callable<Integer> {
 
   private List<StatusView> observe() {
     return selection.clusters(api).stream()
-        .map(each -> {
-          List<StoreBackupSchedule> schedules = api.visibleSchedules(each);
-          return StatusView.of(each, OperationMapper.requests(api.visibleOperations(each)))
-              .withWarningsOf(schedules, api.visibleUsers(each))
-              .with(schedules)
-              .asOf(each, Instant.now());
-        })
+        .map(each ->
+            StatusView.of(each, OperationMapper.requests(api.visibleOperations(each)))
+                .with(api.visibleSchedules(each), api.visibleUsers(each))
+                .asOf(each, Instant.now()))
         .toList();
   }
 

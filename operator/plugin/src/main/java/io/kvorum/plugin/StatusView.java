@@ -71,12 +71,13 @@ public record StatusView(
         members(status));
   }
 
-  /// A copy with a line for each schedule. One that fails is the next thing to do, unless the
-  /// cluster has another.
-  StatusView with(List<StoreBackupSchedule> schedules) {
+  /// The same as [#withWarningsOf], and a line for each schedule.
+  StatusView with(List<StoreBackupSchedule> schedules, List<StoreUser> users) {
+    StatusView warned = withWarningsOf(schedules, users);
     List<String> lines =
-        Stream.concat(details.stream(), schedules.stream().map(BackupCommand::line)).toList();
-    return new StatusView(namespace, name, health, summary, next, lines, members);
+        Stream.concat(warned.details.stream(), schedules.stream().map(BackupCommand::line))
+            .toList();
+    return new StatusView(namespace, name, health, summary, warned.next, lines, members);
   }
 
   /// A copy with the warnings of the cluster's schedules and users. While there are any, or backups

@@ -58,6 +58,22 @@ final class StatusViewTest {
   }
 
   @Test
+  void lineOfAFailingSchedule_comesWithTheAdviceToFixIt() {
+    StoreBackupSchedule schedule =
+        Serialization.unmarshal(
+            """
+            metadata: {name: nightly}
+            status: {conditions: [{type: Ready, status: "False", reason: AccessDenied, message: m}]}
+            """,
+            StoreBackupSchedule.class);
+
+    StatusView view = healthy("", "", "").with(List.of(schedule), List.of());
+
+    assertThat(view.details()).singleElement().asString().contains("nightly");
+    assertThat(view.next()).isEqualTo("fix the backups of StoreBackupSchedule nightly");
+  }
+
+  @Test
   void warnings_ofTheClusterItsSchedulesAndItsUsers_areShown() {
     String warning = "warnings: [{reason: IgnoredField, message: m}]";
 
