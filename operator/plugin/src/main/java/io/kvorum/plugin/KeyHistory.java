@@ -207,7 +207,10 @@ final class KeyHistory {
     /// Whether the key is known to exist.
     private boolean exists;
 
-    private boolean hasCertainChange;
+    /// Whether a change has shown which lease the key has. Until then it may have any.
+    private boolean knowsLease;
+
+    /// How many leases have ended, and deleted keys, before that.
     private long endedLeases;
 
     void take(AuditLine line) {
@@ -219,7 +222,7 @@ final class KeyHistory {
       }
       if (endsLease(line) && leases.contains(line.endedLease())) {
         takeEndOfLease(line);
-      } else if (endsLease(line) && line.revision() > 0) {
+      } else if (endsLease(line) && line.revision() > 0 && !knowsLease) {
         endedLeases++;
       }
     }
@@ -231,7 +234,7 @@ final class KeyHistory {
           if (report(line, "put" + lease, doubts)) {
             exists = true;
             if (!put.keepsLease()) {
-              leases.clear();
+              forgetLeases();
             }
           }
           if (!line.isDenied() && !put.keepsLease()) {
@@ -266,9 +269,14 @@ final class KeyHistory {
 
     private void deleted(AuditLine line, String what, List<String> doubts) {
       if (report(line, what, doubts)) {
-        leases.clear();
+        forgetLeases();
       }
       exists = exists && line.isDenied();
+    }
+
+    private void forgetLeases() {
+      leases.clear();
+      knowsLease = true;
     }
 
     /// Adds a change, and returns whether it has certainly happened.
@@ -281,16 +289,14 @@ final class KeyHistory {
                   : "perhaps %s: %s".formatted(what, String.join("; ", doubts));
       Long revision = line.revision() > 0 ? line.revision() : null;
       changes.add(new Change(line.time(), line.user(), line.client(), revision, text));
-      boolean isCertain = !line.isDenied() && doubts.isEmpty();
-      hasCertainChange = hasCertainChange || isCertain;
-      return isCertain;
+      return !line.isDenied() && doubts.isEmpty();
     }
 
     Optional<String> unmatchedLeases() {
       return Optional.of(endedLeases)
-          .filter(count -> count > 0 && !hasCertainChange)
+          .filter(count -> count > 0)
           .map(count ->
-              "%s ended and took keys along. Only a put shows whether this key had a lease, and the lines have none."
+              "%s ended and took keys along before the lines show which lease this key had."
                   .formatted(OutputOption.count(count, "lease")));
     }
   }
