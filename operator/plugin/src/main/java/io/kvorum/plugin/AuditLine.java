@@ -3,8 +3,10 @@ package io.kvorum.plugin;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -71,7 +73,7 @@ record AuditLine(
     JsonNode request = line.path("request");
     String endedLease =
         method.equals(EXPIRY) || method.endsWith("/LeaseRevoke")
-            ? line.path("lease").asText(request.path("ID").asText())
+            ? word(line.has("lease") ? line.path("lease") : request.path("ID"))
             : "";
     // A call that was rejected before it became a command has only its request.
     Stream<Write> writes =
@@ -80,8 +82,8 @@ record AuditLine(
             : requested(method, request);
     return new AuditLine(
         Instant.parse(line.path("ts").asText()),
-        line.path("user").asText(),
-        line.path("client").asText(),
+        word(line.path("user")),
+        word(line.path("client")),
         method,
         line.path("result").asText(),
         line.path("revision").asLong(),
@@ -116,13 +118,27 @@ record AuditLine(
   }
 
   private static Write write(String operation, JsonNode fields) {
-    LoggedKey key = LoggedKey.parse(fields.path("key").asText());
+    LoggedKey key = LoggedKey.parse(word(fields.path("key")));
     return operation.equals("put")
-        ? new Write.Put(key, fields.path("lease").asText(), fields.has("ignore_lease"))
+        ? new Write.Put(key, word(fields.path("lease")), fields.has("ignore_lease"))
         : new Write.Delete(
             key,
-            fields.has("range_end") ? LoggedKey.parse(fields.path("range_end").asText()) : null,
+            fields.has("range_end") ? LoggedKey.parse(word(fields.path("range_end"))) : null,
             fields.has("deleted") ? fields.path("deleted").asLong() : null);
+  }
+
+  /// Escapes, as in a URL, what must not reach a terminal. The member leaves spaces as they are, and
+  /// with enough of them a client could make a key wrap into a row that blames another user.
+  private static String word(JsonNode field) {
+    var word = new StringBuilder();
+    for (byte each : field.asText().getBytes(StandardCharsets.UTF_8)) {
+      if (each > ' ' && each <= '~') {
+        word.append((char) each);
+      } else {
+        HexFormat.of().toHexDigits(word.append('%'), each);
+      }
+    }
+    return word.toString();
   }
 
   boolean isDenied() {
