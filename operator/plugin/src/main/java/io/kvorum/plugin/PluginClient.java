@@ -191,6 +191,10 @@ final class PluginClient implements AutoCloseable {
     return referring(StoreBackup.class, cluster, each -> each.getSpec().clusterRef());
   }
 
+  List<StoreBackup> visibleBackups(StoreCluster cluster) {
+    return visible(() -> backups(cluster));
+  }
+
   List<StoreBackupSchedule> visibleSchedules(StoreCluster cluster) {
     return visible(() -> schedules(cluster));
   }

@@ -132,7 +132,7 @@ final class RestoreCommand extends OperationCommand {
     boolean hasAuditLog = ClusterSettings.of(cluster, PodPolicy.DEFAULT).hasAuditLog();
     var view = new RestoreView(title, id, point, lost(cluster, point), hasAuditLog);
     messages().println(view.text(Instant.now()));
-    StoreOperation wanted = operation(cluster, id);
+    StoreOperation wanted = operation(cluster, id, point);
     if (dryRun) {
       output.print(out, wanted, "");
       return 0;
@@ -180,9 +180,13 @@ final class RestoreCommand extends OperationCommand {
                 new PluginException(
                     "StoreCluster %s has no StoreBackupSchedule; name a StoreBackup with --backup"
                         .formatted(PluginClient.name(cluster))));
-    return fromClusterId == null || fromClusterId.equals(status(cluster).clusterID())
-        ? RestorePoint.ofSchedule(status(cluster), schedule, source.at())
-        : RestorePoint.ofOtherHistory(schedule, fromClusterId, source.at());
+    BootstrapSpec.At at = source.at();
+    if (fromClusterId != null && !fromClusterId.equals(status(cluster).clusterID())) {
+      return RestorePoint.ofOtherHistory(schedule, fromClusterId, at);
+    }
+    return at == null
+        ? RestorePoint.ofNewest(status(cluster), schedule, api.visibleBackups(cluster))
+        : RestorePoint.ofSchedule(status(cluster), schedule, at);
   }
 
   private HasMetadata keptClaim(StoreCluster cluster, String claim) {
@@ -238,14 +242,17 @@ final class RestoreCommand extends OperationCommand {
   }
 
   /// It confirms the ID that was shown, so the operator rejects it if another restore came between.
-  private StoreOperation operation(StoreCluster cluster, String id) {
+  /// And it names the revision of the newest backup, because the next one may have the very change
+  /// that the user wants to undo.
+  private StoreOperation operation(StoreCluster cluster, String id, RestorePoint point) {
+    boolean isNewest = source.at() == null && source.backup == null && point.revision() != null;
     var restore =
         new StoreOperationSpec.Restore(
             id,
             source.backup == null ? null : new ObjectRef(source.backup),
             null,
             fromClusterId,
-            source.at(),
+            isNewest ? new BootstrapSpec.At(point.revision(), null) : source.at(),
             source.claim,
             false,
             null);

@@ -31,30 +31,37 @@ record RestorePoint(
     boolean isOwnPast,
     List<String> warnings) {
 
-  /// A point in the schedule's backups of this cluster, or the newest of them.
+  /// The newest backup in the schedule's destination. The schedule's status does not know those that
+  /// were made by hand.
+  static RestorePoint ofNewest(
+      StoreClusterStatus cluster, StoreBackupSchedule schedule, List<StoreBackup> backups) {
+    String source = "the newest backup of " + name(schedule);
+    StoreBackupScheduleStatus.Point last = lastBackup(cluster, schedule);
+    if (last == null) {
+      return new RestorePoint(source, null, null, true, List.of(noBackup(cluster, schedule)));
+    }
+    return backups.stream()
+        .filter(backup -> backup.getSpec().destination().equals(schedule.getSpec().destination()))
+        .map(SavedStatus::of)
+        .filter(saved -> saved.phase() == RunPhase.SUCCEEDED)
+        .filter(saved -> Objects.equals(saved.timeline(), last.timeline()))
+        .map(saved -> new RestorePoint(source, saved.revision(), saved.time(), true, List.of()))
+        .reduce(
+            new RestorePoint(source, last.revision(), last.time(), true, List.of()),
+            (newest, each) -> isBefore(newest.revision(), each.revision()) ? each : newest);
+  }
+
+  /// A point in the schedule's backups of this cluster.
   static RestorePoint ofSchedule(
-      StoreClusterStatus cluster, StoreBackupSchedule schedule, BootstrapSpec.@Nullable At at) {
-    String name = "StoreBackupSchedule " + PluginClient.name(schedule);
+      StoreClusterStatus cluster, StoreBackupSchedule schedule, BootstrapSpec.At at) {
+    String name = name(schedule);
     StoreBackupScheduleStatus status = schedule.getStatus();
-    StoreBackupScheduleStatus.Point newest =
-        status != null && Objects.equals(status.clusterID(), cluster.clusterID())
-            ? status.lastBackup()
-            : null;
+    StoreBackupScheduleStatus.Point newest = lastBackup(cluster, schedule);
     var warnings = new ArrayList<String>();
     if (newest == null) {
-      warnings.add(
-          "%s reports no backup of this cluster yet, so the restore may fail. The old members then go on.%s"
-              .formatted(name, formerCluster(cluster)));
-    } else if (at != null) {
+      warnings.add(noBackup(cluster, schedule));
+    } else {
       requireInRange(cluster, name, status, at);
-    }
-    if (at == null) {
-      return new RestorePoint(
-          "the newest backup of " + name,
-          newest == null ? null : newest.revision(),
-          newest == null ? null : newest.time(),
-          true,
-          warnings);
     }
     if (newest != null && !cluster.hasQuorum()) {
       warnings.add(
@@ -69,6 +76,23 @@ record RestorePoint(
               .formatted(name));
     }
     return new RestorePoint("the backups of " + name, at.revision(), at.time(), true, warnings);
+  }
+
+  private static String name(StoreBackupSchedule schedule) {
+    return "StoreBackupSchedule " + PluginClient.name(schedule);
+  }
+
+  private static StoreBackupScheduleStatus.@Nullable Point lastBackup(
+      StoreClusterStatus cluster, StoreBackupSchedule schedule) {
+    StoreBackupScheduleStatus status = schedule.getStatus();
+    return status != null && Objects.equals(status.clusterID(), cluster.clusterID())
+        ? status.lastBackup()
+        : null;
+  }
+
+  private static String noBackup(StoreClusterStatus cluster, StoreBackupSchedule schedule) {
+    return "%s reports no backup of this cluster yet, so the restore may fail. The old members then go on.%s"
+        .formatted(name(schedule), formerCluster(cluster));
   }
 
   private static void requireInRange(

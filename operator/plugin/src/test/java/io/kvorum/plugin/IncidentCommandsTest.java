@@ -36,9 +36,9 @@ final class IncidentCommandsTest {
   private static final String SCHEDULE =
       """
       {"apiVersion": "kvorum.io/v1beta1", "kind": "StoreBackupSchedule", "metadata": {"name": "nightly"},
-       "spec": {"clusterRef": {"name": "demo"}},
+       "spec": {"clusterRef": {"name": "demo"}, "destination": {"volume": {"claimName": "near"}}},
        "status": {"clusterID": "c2", "oldestRevision": 5, "oldestTime": "2026-01-01T00:00:00Z",
-         "lastBackup": {"revision": 7, "time": "2026-01-02T03:04:05Z"},
+         "lastBackup": {"revision": 7, "time": "2026-01-02T03:04:05Z", "timeline": "c2-1"},
          "conditions": [{"type": "Continuous", "status": "False", "reason": "Disabled", "message": ""}]}}
       """;
 
@@ -198,7 +198,7 @@ final class IncidentCommandsTest {
       quoteCharacter = '"',
       textBlock =
           """
-          --wait=false                      | revision 7 of 2026-01-02T03:04:05Z, from the newest backup | 'c2','reimport'
+          --wait=false                      | revision 7 of 2026-01-02T03:04:05Z, from the newest backup | 'c2','at':{'revision':7}
           --revision 5                      | back to revision 5, from the backups        | 'at':{'revision':5}
           --revision 2 --from-cluster-id c1 | from the backups of cluster c1              | 'clusterID':'c1','at':{'revision':2}
           --backup old                      | StoreBackup old, which is of cluster c1     | 'backupRef':{'name':'old'}
@@ -213,6 +213,29 @@ final class IncidentCommandsTest {
         .doesNotContain("audit");
     assertThat(created).singleElement().asString().contains(sent);
     assertThat(files()).isEmpty();
+  }
+
+  @Test
+  void restore_withoutASource_namesTheNewestBackup_alsoOneThatWasMadeByHand() {
+    cluster("None");
+    answer(PODS, 200, list());
+    String backup =
+        """
+        {"apiVersion": "kvorum.io/v1beta1", "kind": "StoreBackup", "metadata": {"name": "b%3$d"},
+         "spec": {"clusterRef": {"name": "demo"}, "destination": {"volume": {"claimName": "%1$s"}}},
+         "status": {"phase": "Succeeded", "timeline": "%2$s", "revision": %3$d, "time": "2026-01-02T03:05:00Z"}}
+        """;
+    answer(
+        OURS + "storebackups",
+        200,
+        list(
+            backup.formatted("near", "c2-1", 9),
+            backup.formatted("far", "c2-1", 10),
+            backup.formatted("near", "c1-1", 11)));
+
+    assertThat(run("restore demo --yes", null).out())
+        .contains("goes back to revision 9 of 2026-01-02T03:05:00Z");
+    assertThat(created).singleElement().asString().contains("'at':{'revision':9}");
   }
 
   @Test
