@@ -3,15 +3,18 @@ package io.kvorum.plugin;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.kvorum.crds.BootstrapSpec;
 import io.kvorum.crds.ConditionType;
+import io.kvorum.crds.Defaults;
 import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupSchedule;
+import io.kvorum.crds.StoreBackupScheduleSpec;
 import io.kvorum.crds.StoreBackupScheduleStatus;
 import io.kvorum.crds.StoreBackupStatus;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.kubernetes.SavedStatus;
 import io.kvorum.operator.objects.Labels;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,8 +77,25 @@ record RestorePoint(
       warnings.add(
           "You may lose more. %s lacks deltas for some or all of its time, and there you get the last full backup before your time."
               .formatted(name));
+    } else if (newest != null && isBefore(at.time(), deltasKeptSince(schedule, newest))) {
+      warnings.add(
+          "You may lose more. %s keeps its weekly and monthly backups without deltas, and there you get the last full backup before your time."
+              .formatted(name));
     }
     return new RestorePoint("the backups of " + name, at.revision(), at.time(), true, warnings);
+  }
+
+  /// From when on retention has surely kept the deltas; null if it keeps no backup without them. The
+  /// first and the last of the daily backups may each cover only a moment of their day.
+  private static @Nullable Instant deltasKeptSince(
+      StoreBackupSchedule schedule, StoreBackupScheduleStatus.Point newest) {
+    StoreBackupScheduleSpec.AgeClasses keep =
+        Defaults.apply(schedule.getSpec(), StoreBackupScheduleSpec.class).retention().keep();
+    if (keep == null || (keep.weekly() == null && keep.monthly() == null)) {
+      return null;
+    }
+    long days = keep.daily() == null ? 0 : Math.max(0, keep.daily() - 2);
+    return newest.time() == null ? null : newest.time().minus(Duration.ofDays(days));
   }
 
   private static String name(StoreBackupSchedule schedule) {

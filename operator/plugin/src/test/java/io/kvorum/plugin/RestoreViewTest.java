@@ -3,9 +3,14 @@ package io.kvorum.plugin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.kvorum.crds.BootstrapSpec;
+import io.kvorum.crds.StoreBackupSchedule;
+import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.node.client.keys.KeyDifference;
 import io.kvorum.node.client.keys.KeyDifference.Kind;
 import io.kvorum.node.proto.mvcc.KeyValue;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +48,34 @@ final class RestoreViewTest {
     assertThat(text(none))
         .contains("You lose all later writes: 98 revisions", "could not be compared, because it is")
         .doesNotContain("0 keys");
+  }
+
+  /// The default retention keeps weekly backups, without their deltas.
+  @Test
+  void timeWhoseDeltasRetentionMayHaveDeleted_getsAWarning() {
+    assertThat(warnings(THEN.minus(Duration.ofDays(4)))).isEmpty();
+    assertThat(warnings(THEN.minus(Duration.ofDays(10))))
+        .singleElement()
+        .asString()
+        .startsWith("You may lose more.");
+  }
+
+  private static List<String> warnings(Instant time) {
+    var json = new KubernetesSerialization();
+    StoreBackupSchedule schedule =
+        json.unmarshal(
+            """
+            {"apiVersion": "kvorum.io/v1beta1", "kind": "StoreBackupSchedule", "metadata": {"name": "demo"},
+             "spec": {"retention": {"keepLast": 3, "keep": {"daily": 7, "weekly": 4}}},
+             "status": {"clusterID": "c2", "oldestTime": "2026-12-01T02:00:00Z",
+               "lastBackup": {"revision": 7, "time": "2026-12-24T18:00:00Z"},
+               "conditions": [{"type": "Continuous", "status": "True"}]}}
+            """,
+            StoreBackupSchedule.class);
+    StoreClusterStatus cluster =
+        json.unmarshal(
+            "{\"clusterID\": \"c2\", \"failuresTolerated\": 1}", StoreClusterStatus.class);
+    return RestorePoint.ofSchedule(cluster, schedule, new BootstrapSpec.At(null, time)).warnings();
   }
 
   private static String text(LostWrites lost) {
