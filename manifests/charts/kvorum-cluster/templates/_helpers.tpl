@@ -10,10 +10,22 @@ because the parent's own Pods may already have the release's name.
 {{- $name }}
 {{- end }}
 
+{{- /* The values of `spec` as YAML, without the sections that are null. Helm itself removes only those with a default. */}}
+{{- define "kvorum-cluster.spec" -}}
+{{- $spec := dict }}
+{{- range $name, $section := .Values.spec }}
+{{- if not (kindIs "invalid" $section) }}
+{{- $_ := set $spec $name $section }}
+{{- end }}
+{{- end }}
+{{- toYaml $spec }}
+{{- end }}
+
 {{- /* The URL of the clients' Service. A parent chart calls it with `.Subcharts.ALIAS`. */}}
 {{- define "kvorum-cluster.endpoint" -}}
-{{- $scheme := ternary "http" "https" (eq (dig "tls" "client" "source" "None" .Values.spec) "None") }}
-{{- $service := tpl (dig "service" "name" (print (include "kvorum-cluster.name" .) "-client") .Values.spec) . }}
+{{- $spec := include "kvorum-cluster.spec" . | fromYaml }}
+{{- $scheme := ternary "http" "https" (eq (dig "tls" "client" "source" "None" $spec) "None") }}
+{{- $service := tpl (dig "service" "name" (print (include "kvorum-cluster.name" .) "-client") $spec) . }}
 {{- printf "%s://%s.%s.svc:2379" $scheme $service .Release.Namespace }}
 {{- end }}
 

@@ -1,4 +1,4 @@
-{{- $spec := deepCopy .Values.spec }}
+{{- $spec := include "kvorum-cluster.spec" . | fromYaml }}
 {{- with .Values.auth }}
 {{- $_ := set $spec "auth" (mergeOverwrite (default dict $spec.auth) .) }}
 {{- end }}

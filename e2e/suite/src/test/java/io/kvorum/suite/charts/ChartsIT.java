@@ -194,6 +194,15 @@ final class ChartsIT {
         .doesNotContain("kind: Store");
   }
 
+  /// Helm's way to take a value back is to set it to null.
+  @Test
+  void sectionOfTheSpec_mayBeNull() {
+    String values =
+        "{requireZones: true, spec: {bootstrap: null, service: null, podTemplate: null, tls: null}}";
+
+    assertThat(Chart.CLUSTER.render(values)).contains("DoNotSchedule").doesNotContain("null");
+  }
+
   @Test
   void namedNamespaces_needNoClusterRole() {
     assertThat(
