@@ -188,6 +188,7 @@ final class ChartsIT {
             "name: \"blue-etcd\"",
             "name: blue-app",
             "prefix: shop/blue",
+            "ifEmpty: StartEmpty",
             "kind: StoreBackupSchedule")
         .doesNotContain("7.0.0", "{{");
     assertThat(template.with("--set=etcd.enabled=false").run(BOUND).output())
