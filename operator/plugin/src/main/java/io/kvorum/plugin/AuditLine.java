@@ -127,8 +127,8 @@ record AuditLine(
             fields.has("deleted") ? fields.path("deleted").asLong() : null);
   }
 
-  /// Escapes, as in a URL, what must not reach a terminal. The member leaves spaces as they are, and
-  /// with enough of them a client could make a key wrap into a row that blames another user.
+  /// Escapes, as in a URL, what must not reach a terminal. The member leaves spaces as they are,
+  /// and with enough of them a client could make a key wrap into a row that blames another user.
   private static String word(JsonNode field) {
     var word = new StringBuilder();
     for (byte each : field.asText().getBytes(StandardCharsets.UTF_8)) {

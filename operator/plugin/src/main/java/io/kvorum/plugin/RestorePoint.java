@@ -34,8 +34,8 @@ record RestorePoint(
     boolean isOwnPast,
     List<String> warnings) {
 
-  /// The newest backup in the schedule's destination. The schedule's status does not know those that
-  /// were made by hand.
+  /// The newest backup in the schedule's destination. The schedule's status does not know those
+  /// that were made by hand.
   static RestorePoint ofNewest(
       StoreClusterStatus cluster, StoreBackupSchedule schedule, List<StoreBackup> backups) {
     String source = "the newest backup of " + name(schedule);
@@ -85,8 +85,8 @@ record RestorePoint(
     return new RestorePoint("the backups of " + name, at.revision(), at.time(), true, warnings);
   }
 
-  /// From when on retention has surely kept the deltas; null if it keeps no backup without them. The
-  /// first and the last of the daily backups may each cover only a moment of their day.
+  /// From when on retention has surely kept the deltas; null if it keeps no backup without them.
+  /// The first and the last of the daily backups may each cover only a moment of their day.
   private static @Nullable Instant deltasKeptSince(
       StoreBackupSchedule schedule, StoreBackupScheduleStatus.Point newest) {
     StoreBackupScheduleSpec.AgeClasses keep =
