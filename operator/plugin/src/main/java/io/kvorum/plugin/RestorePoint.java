@@ -3,15 +3,18 @@ package io.kvorum.plugin;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.kvorum.crds.BootstrapSpec;
 import io.kvorum.crds.ConditionType;
+import io.kvorum.crds.Defaults;
 import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupSchedule;
+import io.kvorum.crds.StoreBackupScheduleSpec;
 import io.kvorum.crds.StoreBackupScheduleStatus;
 import io.kvorum.crds.StoreBackupStatus;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.kubernetes.SavedStatus;
 import io.kvorum.operator.objects.Labels;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,30 +34,37 @@ record RestorePoint(
     boolean isOwnPast,
     List<String> warnings) {
 
-  /// A point in the schedule's backups of this cluster, or the newest of them.
+  /// The newest backup in the schedule's destination. The schedule's status does not know those
+  /// that were made by hand.
+  static RestorePoint ofNewest(
+      StoreClusterStatus cluster, StoreBackupSchedule schedule, List<StoreBackup> backups) {
+    String source = "the newest backup of " + name(schedule);
+    StoreBackupScheduleStatus.Point last = lastBackup(cluster, schedule);
+    if (last == null) {
+      return new RestorePoint(source, null, null, true, List.of(noBackup(cluster, schedule)));
+    }
+    return backups.stream()
+        .filter(backup -> backup.getSpec().destination().equals(schedule.getSpec().destination()))
+        .map(SavedStatus::of)
+        .filter(saved -> saved.phase() == RunPhase.SUCCEEDED)
+        .filter(saved -> Objects.equals(saved.timeline(), last.timeline()))
+        .map(saved -> new RestorePoint(source, saved.revision(), saved.time(), true, List.of()))
+        .reduce(
+            new RestorePoint(source, last.revision(), last.time(), true, List.of()),
+            (newest, each) -> isBefore(newest.revision(), each.revision()) ? each : newest);
+  }
+
+  /// A point in the schedule's backups of this cluster.
   static RestorePoint ofSchedule(
-      StoreClusterStatus cluster, StoreBackupSchedule schedule, BootstrapSpec.@Nullable At at) {
-    String name = "StoreBackupSchedule " + PluginClient.name(schedule);
+      StoreClusterStatus cluster, StoreBackupSchedule schedule, BootstrapSpec.At at) {
+    String name = name(schedule);
     StoreBackupScheduleStatus status = schedule.getStatus();
-    StoreBackupScheduleStatus.Point newest =
-        status != null && Objects.equals(status.clusterID(), cluster.clusterID())
-            ? status.lastBackup()
-            : null;
+    StoreBackupScheduleStatus.Point newest = lastBackup(cluster, schedule);
     var warnings = new ArrayList<String>();
     if (newest == null) {
-      warnings.add(
-          "%s reports no backup of this cluster yet, so the restore may fail. The old members then go on.%s"
-              .formatted(name, formerCluster(cluster)));
-    } else if (at != null) {
+      warnings.add(noBackup(cluster, schedule));
+    } else {
       requireInRange(cluster, name, status, at);
-    }
-    if (at == null) {
-      return new RestorePoint(
-          "the newest backup of " + name,
-          newest == null ? null : newest.revision(),
-          newest == null ? null : newest.time(),
-          true,
-          warnings);
     }
     if (newest != null && !cluster.hasQuorum()) {
       warnings.add(
@@ -67,8 +77,42 @@ record RestorePoint(
       warnings.add(
           "You may lose more. %s lacks deltas for some or all of its time, and there you get the last full backup before your time."
               .formatted(name));
+    } else if (newest != null && isBefore(at.time(), deltasKeptSince(schedule, newest))) {
+      warnings.add(
+          "You may lose more. %s keeps its weekly and monthly backups without deltas, and there you get the last full backup before your time."
+              .formatted(name));
     }
     return new RestorePoint("the backups of " + name, at.revision(), at.time(), true, warnings);
+  }
+
+  /// From when on retention has surely kept the deltas; null if it keeps no backup without them.
+  /// The first and the last of the daily backups may each cover only a moment of their day.
+  private static @Nullable Instant deltasKeptSince(
+      StoreBackupSchedule schedule, StoreBackupScheduleStatus.Point newest) {
+    StoreBackupScheduleSpec.AgeClasses keep =
+        Defaults.apply(schedule.getSpec(), StoreBackupScheduleSpec.class).retention().keep();
+    if (keep == null || (keep.weekly() == null && keep.monthly() == null)) {
+      return null;
+    }
+    long days = keep.daily() == null ? 0 : Math.max(0, keep.daily() - 2);
+    return newest.time() == null ? null : newest.time().minus(Duration.ofDays(days));
+  }
+
+  private static String name(StoreBackupSchedule schedule) {
+    return "StoreBackupSchedule " + PluginClient.name(schedule);
+  }
+
+  private static StoreBackupScheduleStatus.@Nullable Point lastBackup(
+      StoreClusterStatus cluster, StoreBackupSchedule schedule) {
+    StoreBackupScheduleStatus status = schedule.getStatus();
+    return status != null && Objects.equals(status.clusterID(), cluster.clusterID())
+        ? status.lastBackup()
+        : null;
+  }
+
+  private static String noBackup(StoreClusterStatus cluster, StoreBackupSchedule schedule) {
+    return "%s reports no backup of this cluster yet, so the restore may fail. The old members then go on.%s"
+        .formatted(name(schedule), formerCluster(cluster));
   }
 
   private static void requireInRange(

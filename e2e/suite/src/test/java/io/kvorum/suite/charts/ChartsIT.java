@@ -188,10 +188,20 @@ final class ChartsIT {
             "name: \"blue-etcd\"",
             "name: blue-app",
             "prefix: shop/blue",
+            "ifEmpty: StartEmpty",
             "kind: StoreBackupSchedule")
         .doesNotContain("7.0.0", "{{");
     assertThat(template.with("--set=etcd.enabled=false").run(BOUND).output())
         .doesNotContain("kind: Store");
+  }
+
+  /// Helm's way to take a value back is to set it to null.
+  @Test
+  void sectionOfTheSpec_mayBeNull() {
+    String values =
+        "{requireZones: true, spec: {bootstrap: null, service: null, podTemplate: null, tls: null}}";
+
+    assertThat(Chart.CLUSTER.render(values)).contains("DoNotSchedule").doesNotContain("null");
   }
 
   @Test
