@@ -49,6 +49,11 @@ public enum Chart {
     return run(helm("template", directory().toString(), "--values=-"), values);
   }
 
+  /// What an install with these values would print, with the notes.
+  String notes(String values) {
+    return run(helm("install", directory().toString(), "--dry-run=client", "--values=-"), values);
+  }
+
   /// `helm upgrade --install`; returns what it prints, with the notes.
   public String install(Path kubeconfig, String values, String... flags) {
     return run(

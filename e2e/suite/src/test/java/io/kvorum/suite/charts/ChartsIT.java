@@ -92,6 +92,20 @@ final class ChartsIT {
     return copies ? document.replaceFirst("(?s)\n(spec|data):\n.*", "\n$1: ...\n") : document;
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "{} | Authentication is off",
+        "{auth: {enabled: true}} | acts as root",
+        "{spec: {auth: {}}} | acts as root",
+        "{spec: {auth: {enabled: true}}, auth: {enabled: false}} | Authentication is off",
+        "{spec: {auth: {enabled: false}}, auth: {rootPasswordSecretRef: {name: a}}} | Authentication is off"
+      })
+  void notes_sayWhetherClientsMustLogIn(String values, String words) {
+    assertThat(Chart.CLUSTER.notes(values)).contains(words);
+  }
+
   @Test
   void files_arriveAsTheyAre() throws IOException {
     List<JsonNode> objects =
