@@ -83,8 +83,7 @@ final class SoakCluster implements Closeable {
         Files.readString(ProjectRoot.find().resolve("manifests/samples/production.yaml"))
             .split("---", 2)[0];
     // All that differs from the sample's StoreCluster, as a merge patch. The default compaction
-    // would wait for
-    // gigabytes of history.
+    // would wait for gigabytes of history.
     String changes =
         """
         spec:
