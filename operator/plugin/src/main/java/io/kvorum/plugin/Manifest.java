@@ -57,8 +57,8 @@ record Manifest(ObjectNode object) {
     return Optional.of(object.at("/metadata/namespace").asText()).filter(name -> !name.isEmpty());
   }
 
-  /// The cluster as it would be after `kubectl apply`: the API server validates it and fills in
-  /// defaults, and stores nothing.
+  /// The cluster as it would be if this file were applied as its predecessor was: the API server
+  /// validates it and fills in defaults, and stores nothing.
   StoreCluster dryRun(KubernetesClient client, String namespace, @Nullable StoreCluster live) {
     var json = client.getKubernetesSerialization();
     if (live == null) {
@@ -73,20 +73,47 @@ record Manifest(ObjectNode object) {
               .create();
       return json.convertValue(made, StoreCluster.class);
     }
+    var context =
+        new PatchContext.Builder().withDryRun(List.of("All")).withFieldValidation("Strict");
     String last = live.getMetadata().getAnnotations().get(LAST_APPLIED);
+    List<String> managers = last == null ? applyingManagers(client, live) : List.of();
+    if (managers.size() == 1) {
+      // Under that manager's name, the API server removes the fields that the file has dropped.
+      context
+          .withPatchType(PatchType.SERVER_SIDE_APPLY)
+          .withFieldManager(managers.getFirst())
+          .withForce(true);
+      return client.resource(live).patch(context.build(), object.toString());
+    }
     // `kubectl apply` removes only the fields that it applied earlier.
     JsonNode before = json.unmarshal(last == null ? "{}" : last, JsonNode.class);
     ObjectNode patch = object.deepCopy().without(List.of("metadata", "status"));
     removeDropped(patch.withObjectProperty("spec"), before.path("spec"));
     return client
         .resource(live)
-        .patch(
-            new PatchContext.Builder()
-                .withPatchType(PatchType.JSON_MERGE)
-                .withDryRun(List.of("All"))
-                .withFieldValidation("Strict")
-                .build(),
-            patch.toString());
+        .patch(context.withPatchType(PatchType.JSON_MERGE).build(), patch.toString());
+  }
+
+  /// The field managers that have set a part of the spec by a server-side apply, as Helm 4 does.
+  /// The client drops `managedFields` from typed objects, so this reads the cluster as text.
+  private static List<String> applyingManagers(KubernetesClient client, StoreCluster live) {
+    String text =
+        client.raw(
+            "/apis/%s/namespaces/%s/%s/%s"
+                .formatted(
+                    live.getApiVersion(),
+                    live.getMetadata().getNamespace(),
+                    live.getPlural(),
+                    live.getMetadata().getName()));
+    return client
+        .getKubernetesSerialization()
+        .unmarshal(text == null ? "{}" : text, JsonNode.class)
+        .at("/metadata/managedFields")
+        .valueStream()
+        .filter(entry -> entry.path("operation").asText().equals("Apply"))
+        .filter(entry -> entry.path("fieldsV1").has("f:spec"))
+        .map(entry -> entry.path("manager").asText())
+        .toList();
   }
 
   /// Sets fields to null in the merge patch if they were applied before and are now absent.

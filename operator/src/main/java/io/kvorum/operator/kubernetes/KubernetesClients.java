@@ -47,7 +47,7 @@ public final class KubernetesClients {
   }
 
   /// One object with a value that only a newer operator knows must not stop the watch of all
-  /// others. Nothing reads `managedFields`, which can take 20 times their size in memory.
+  /// others. No watch needs `managedFields`, which can take 20 times their size in memory.
   static KubernetesSerialization serialization(Module... modules) {
     var mapper = new ObjectMapper(new ApiJsonFactory()).registerModules(modules);
     mapper

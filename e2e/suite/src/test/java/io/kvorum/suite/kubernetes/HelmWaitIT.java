@@ -35,6 +35,9 @@ final class HelmWaitIT {
 
     deploy("good", "replicas: 1, config: {maxTxnOps: 77}");
     assertThat(kubernetes.pod("good-1").at("/spec/containers/0/args").toString()).contains("=77");
+    assertThat(plan("good", "replicas: 1"))
+        .as("the plan for values that drop a field")
+        .contains("spec.config.maxTxnOps: 77 -> ", "Restarted: good-1");
     assertServes();
 
     deploy("good", "replicas: 1, config: {maxTxnOps: 77}, service: {metadata: {labels: {a: b}}}");
@@ -59,6 +62,15 @@ final class HelmWaitIT {
     try (var client = new StoreClient(kubernetes.service("good"))) {
       assertThat(client.get("kept", false).getKvsCount()).isOne();
     }
+  }
+
+  private String plan(String name, String spec) {
+    String manifest =
+        Kubernetes.mustSucceed(
+            KubernetesTools.helm("template", name, Chart.CLUSTER.directory().toString())
+                .with("--namespace=" + kubernetes.namespace(), "--values=-"),
+            "spec: {%s}".formatted(spec));
+    return Kubernetes.mustSucceed(kubernetes.plugin("plan", "-f", "-"), manifest);
   }
 
   private void deploy(String name, String spec) {
