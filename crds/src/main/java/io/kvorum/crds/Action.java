@@ -31,7 +31,7 @@ public enum Action implements ApiName {
   APPLY_BOOTSTRAP_STATE(false),
   ADD_FINALIZER(false),
   REMOVE_FINALIZER(false),
-  REPAIR_METADATA(false),
+  UPDATE_METADATA(false),
   MARK_VOLUME(false),
   SET_VOLUME_OWNER(false),
   CREATE_STORE_MEMBER(false),

@@ -237,7 +237,7 @@ final class ClusterModel {
       case Step.ApplyBootstrapState apply -> bootstrapState = apply.state();
       case Step.AddFinalizer _ -> hasFinalizer = true;
       case Step.RemoveFinalizer _ -> hasFinalizer = false;
-      case Step.RepairMetadata repair -> mislabelled.remove(repair.object());
+      case Step.UpdateMetadata repair -> mislabelled.remove(repair.object());
       case Step.UpdateClusterState save -> clusterRecord = save.clusterRecord();
       case Step.UpdateOperationStatus save -> save(save);
       case Step.CreateStoreMember create ->

@@ -50,7 +50,7 @@ public record PlanView(
           Action.APPLY_DISRUPTION_BUDGET,
           Action.ADD_FINALIZER,
           Action.REMOVE_FINALIZER,
-          Action.REPAIR_METADATA,
+          Action.UPDATE_METADATA,
           Action.CREATE_VOLUME,
           Action.WAIT);
 
@@ -105,7 +105,7 @@ public record PlanView(
           case Step.ApplyClientService _ ->
               ClusterSettings.of(cluster, PodPolicy.DEFAULT).clientService();
           case Step.DeleteService delete -> delete.name();
-          case Step.RepairMetadata repair -> repair.object().name();
+          case Step.UpdateMetadata update -> update.object().name();
           case Step.MoveLeader _ -> entry.leader();
           case Step.Wait _ ->
               "about " + StatusView.age(Duration.between(observed.now(), entry.at()));

@@ -147,7 +147,7 @@ public final class StepExecutor {
       case Step.AddFinalizer _ -> ownership.setFinalizer(settings, true);
       case Step.RemoveFinalizer _ -> ownership.setFinalizer(settings, false);
       case Step.SetVolumeOwner set -> ownership.setOwner(settings, set);
-      case Step.RepairMetadata(var object, var _) -> ownership.repair(settings, object);
+      case Step.UpdateMetadata(var object, var _) -> ownership.repair(settings, object);
       case Step.UpdateCertificates update -> certificates.steps(settings).perform(update);
       case Step.RefreshMount refresh -> certificates.steps(settings).perform(refresh, recent);
       case Step.AdoptMembers _ -> ownership.inherit(settings);

@@ -40,7 +40,7 @@ final class SupportRules {
         .mislabelled()
         .forEach(object ->
             steps.add(
-                new Step.RepairMetadata(
+                new Step.UpdateMetadata(
                     object, object.name() + " must have the cluster's labels and annotations")));
     finalizer(s).ifPresent(steps::add);
     return steps.stream();

@@ -43,7 +43,7 @@ public sealed interface Step {
       case ApplyBootstrapState _ -> Action.APPLY_BOOTSTRAP_STATE;
       case AddFinalizer _ -> Action.ADD_FINALIZER;
       case RemoveFinalizer _ -> Action.REMOVE_FINALIZER;
-      case RepairMetadata _ -> Action.REPAIR_METADATA;
+      case UpdateMetadata _ -> Action.UPDATE_METADATA;
       case ConfirmVolume _, RetainVolume _ -> Action.MARK_VOLUME;
       case SetVolumeOwner _ -> Action.SET_VOLUME_OWNER;
       case AdoptMembers _ -> Action.ADOPT_MEMBERS;
@@ -182,7 +182,7 @@ public sealed interface Step {
   record RemoveFinalizer(String reason) implements Step {}
 
   /// Restores an object's labels, annotations and owner.
-  record RepairMetadata(ObservedState.ObjectName object, String reason) implements Step {}
+  record UpdateMetadata(ObservedState.ObjectName object, String reason) implements Step {}
 
   /// Kubernetes deletes a volume that a deleted cluster owns.
   record SetVolumeOwner(String member, boolean owned, String reason) implements Step {}

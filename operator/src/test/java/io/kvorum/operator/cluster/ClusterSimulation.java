@@ -1199,7 +1199,7 @@ public final class ClusterSimulation {
       case Step.ApplyBootstrapState apply -> kubernetes.bootstrapState = apply.state();
       case Step.AddFinalizer _ -> kubernetes.hasFinalizer = true;
       case Step.RemoveFinalizer _ -> kubernetes.hasFinalizer = false;
-      case Step.RepairMetadata _ -> {
+      case Step.UpdateMetadata _ -> {
         kubernetes.volumesAreOwned = false;
         recoveries.label();
       }

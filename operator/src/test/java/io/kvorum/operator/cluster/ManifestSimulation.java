@@ -406,7 +406,7 @@ final class ManifestSimulation {
       case Step.ApplyClientService _ -> api.put(services.getLast());
       case Step.DeleteService(var name, var _) -> api.delete(Service.class, name::equals);
       case Step.UpdateCertificates update -> update(update);
-      case Step.RepairMetadata repair -> repair(repair);
+      case Step.UpdateMetadata update -> update(repair);
       case Step.CreateVolume volume -> create(step, volume);
       case Step.CreateFencedVolume(var volume) -> create(step, volume);
       case Step.CreatePod pod -> create(step, pod, settings.forPod(pod));
@@ -442,7 +442,7 @@ final class ManifestSimulation {
     }
   }
 
-  private void repair(Step.RepairMetadata step) {
+  private void repair(Step.UpdateMetadata step) {
     String name = step.object().name();
     simulate(step);
     if (step.object().kind() == ObservedState.ObjectName.Kind.POD) {
