@@ -46,7 +46,11 @@ final class SpecWarningsTest {
         command -> {
           var lines = new ArrayList<String>();
           for (String spec : command.input().lines().toList()) {
-            List<Finding> found = warnings(YAML.readTree("{kind: %s, metadata: {name: demo, namespace: default}, spec: {%s}}".formatted(command.name(), spec)));
+            List<Finding> found =
+                warnings(
+                    YAML.readTree(
+                        "{kind: %s, metadata: {name: demo, namespace: default}, spec: {%s}}"
+                            .formatted(command.name(), spec)));
             lines.add(
                 found.isEmpty()
                     ? "none"

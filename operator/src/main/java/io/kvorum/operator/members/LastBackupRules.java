@@ -34,7 +34,8 @@ public final class LastBackupRules {
   private LastBackupRules() {}
 
   /// The steps that come before [RepairRules#hibernate] stops a member, and on waking. A record
-  /// that the backup needs is followed by a wait, or the members would stop if a webhook rejected it.
+  /// that the backup needs is followed by a wait, or the members would stop if a webhook rejected
+  /// it.
   public static Stream<Step> next(Situation s) {
     Hibernation recorded = s.clusterRecord().hibernation();
     if (s.desired().replicas() > 0) {

@@ -24,7 +24,9 @@ abstract class CloudBackupScenario {
 
     /// The longest run of Base64 in the value, which no message may quote.
     String secret() {
-      return Stream.of(value.split("[^A-Za-z0-9+/]")).max(comparingInt(String::length)).orElseThrow();
+      return Stream.of(value.split("[^A-Za-z0-9+/]"))
+          .max(comparingInt(String::length))
+          .orElseThrow();
     }
   }
 
