@@ -406,7 +406,7 @@ final class ManifestSimulation {
       case Step.ApplyClientService _ -> api.put(services.getLast());
       case Step.DeleteService(var name, var _) -> api.delete(Service.class, name::equals);
       case Step.UpdateCertificates update -> update(update);
-      case Step.UpdateMetadata update -> update(repair);
+      case Step.UpdateMetadata update -> repair(update);
       case Step.CreateVolume volume -> create(step, volume);
       case Step.CreateFencedVolume(var volume) -> create(step, volume);
       case Step.CreatePod pod -> create(step, pod, settings.forPod(pod));
