@@ -13,13 +13,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # GitHub ends a job after 360 minutes, so YearIT and PlatformDayIT have their own.
+        # GitHub ends a job after 360 minutes, so YearIT, PlatformDayIT and GuidesIT have their own.
         include:
           - {name: unit, arguments: --soak unit, minutes: 180}
           # Each class gets the number of CPUs that it does not have in the gate: eight instead of two, or two instead of eight.
           - {name: store, arguments: --soak store, minutes: 360}
           - {name: tools, arguments: --soak tools, minutes: 90}
-          - {name: kubernetes, arguments: "--soak kubernetes -- '-Dit.test=*IT,!YearIT,!PlatformDayIT'", minutes: 360}
+          - {name: kubernetes, arguments: "--soak kubernetes -- '-Dit.test=*IT,!YearIT,!PlatformDayIT,!GuidesIT'", minutes: 360}
+          - {name: guides, arguments: --soak GuidesIT, minutes: 120}
           - {name: year, arguments: --soak YearIT, minutes: 210}
           - {name: platform, arguments: --soak PlatformDayIT, minutes: 150}
           - {name: newest Kubernetes, arguments: --soak --newest-kubernetes PlatformDayIT OperatorSmokeIT ApiIT, minutes: 180}

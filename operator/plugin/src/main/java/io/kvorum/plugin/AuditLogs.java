@@ -167,7 +167,7 @@ final class AuditLogs {
         .filter(_ -> isOn())
         .map(start ->
             ("The members' logs reach back to %s. Earlier changes may be missing, and so are those"
-                    + " that went through a Pod that no longer exists.")
+                    + " that went through a Pod that no longer exists. For the time before a restore, add --file with the file that it has saved.")
                 .formatted(start.truncatedTo(ChronoUnit.SECONDS)));
   }
 }

@@ -61,7 +61,7 @@ record RestoreView(
     return switch (lost) {
       case LostWrites.Unknown(String why) when !point.isOwnPast() ->
           List.of(
-              "You lose every write that this data lacks. They cannot be counted, because %s."
+              "The store gets this data instead of its own, so you lose all writes that are not in it. They cannot be counted, because %s."
                   .formatted(why));
       case LostWrites.Unknown(String why) ->
           List.of("You lose %s. They cannot be counted, because %s.".formatted(writes, why));

@@ -111,8 +111,7 @@ public record StatusView(
   }
 
   private static List<String> lines(HasMetadata object, @Nullable List<Finding> warnings) {
-    return Stream.ofNullable(warnings)
-        .flatMap(List::stream)
+    return Objects.requireNonNullElse(warnings, List.<Finding>of()).stream()
         .map(warning ->
             "%s: in %s %s, %s"
                 .formatted(

@@ -304,7 +304,8 @@ final class RealLoopsTest {
     form(1);
     schedule(loops);
     loops.awaitReady("storebackupschedules/nightly");
-    members.revision += 4;
+    long saved = members.revision;
+    members.revision = saved + 4;
 
     loops.edit("replicas: 0");
     if (hasBegun) {

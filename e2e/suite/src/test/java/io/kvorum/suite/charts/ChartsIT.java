@@ -180,7 +180,8 @@ final class ChartsIT {
   void asADependency_itHasNamesOfItsOwn_andTellsTheParentItsEndpoint(@TempDir Path directory)
       throws IOException {
     List<Page.Block> examples = Page.read("manifests/charts/kvorum-cluster/README.md").blocks();
-    Path parent = Files.createDirectories(directory.resolve("parent/templates")).getParent();
+    Path parent = directory.resolve("parent");
+    Files.createDirectories(parent.resolve("templates"));
     Files.createSymbolicLink(directory.resolve("kvorum-cluster"), Chart.CLUSTER.directory());
     Files.writeString(
         parent.resolve("Chart.yaml"),

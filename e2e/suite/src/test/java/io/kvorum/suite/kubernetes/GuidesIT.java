@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// `-Dguides=tls.md,users.md` follows only these between the first day and the disaster.
 @Tag("kubernetes")
+@Order(1) // It takes minutes: no run shall end with it alone.
 final class GuidesIT {
   private static final List<String> FIRST_DAY =
       List.of("install.md", "production.md", "connect.md");
