@@ -258,7 +258,7 @@ recoverQuorum.survivor: *member
 replaceMember: {from: *replace}
 replaceMember.member: *member
 rollout: {from: *rollout}
-rollout.clusterGeneration: {valid: [1], wrong: [9999]}
+rollout.clusterGeneration: {valid: [1], wrong: [9999], largest: the operation fails unless the cluster has that generation}
 confirmClusterID: {valid: [c1], wrong: ['9999']}
 StoreOperation.restore: {from: *restore}
 restore.claimName: {with: {destination: null}, valid: [given], wrong: [missing]}

@@ -83,7 +83,7 @@ final class ReleasedPodsTest {
 
   static List<Path> samples() throws IOException {
     try (Stream<Path> files = Files.list(MANIFESTS.resolve("samples"))) {
-      return files.sorted().toList();
+      return files.filter(file -> !file.toString().endsWith("-values.yaml")).sorted().toList();
     }
   }
 
@@ -140,7 +140,8 @@ final class ReleasedPodsTest {
     }
   }
 
+  /// The file's first document.
   private static ObjectNode yaml(Path file) throws IOException {
-    return Serialization.unmarshal(Files.readString(file), ObjectNode.class);
+    return Serialization.unmarshal(Files.readString(file).split("\n---\n", 2)[0], ObjectNode.class);
   }
 }
