@@ -70,6 +70,32 @@ final class DataDirectoryCommandsTest {
     assertThat(restore.apply(List.of(data("first"), two, "--bump-from=5001")).exitCode()).isZero();
   }
 
+  /// The operator passes `--save-first` with every revision, also with that of the newest backup.
+  @Test
+  void revisionOfTheNewestBackup_isRestored_thoughNothingCanBeSavedFirst() throws IOException {
+    Path backup = directory.resolve("empty.db");
+    BackupFile.writeEmpty(backup);
+    String archive = Files.createDirectory(directory.resolve("archive")).toString();
+    String old = directory.resolve("old").toString();
+    succeed("restore", backup.toString(), data("old"));
+    succeed("restore", old, "--from-data-dir", "--save-to=" + archive, data("copy"));
+    Function<Integer, CommandRun> restore =
+        revision ->
+            CommandRun.of(
+                "restore",
+                archive,
+                "--revision=" + revision,
+                "--save-first=delta",
+                "--endpoints=127.0.0.1:1",
+                "--dial-timeout=100ms",
+                "--command-timeout=100ms",
+                data("at-" + revision));
+
+    CommandRun newest = restore.apply(1);
+    assertThat(newest.exitCode()).as(newest.errors()).isZero();
+    assertThat(restore.apply(2).errors()).contains("127.0.0.1:1");
+  }
+
   private String data(String name) {
     return "--data-dir=" + directory.resolve(name);
   }

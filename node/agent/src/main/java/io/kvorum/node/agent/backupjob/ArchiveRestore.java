@@ -40,7 +40,7 @@ final class ArchiveRestore {
               FlagSpec.text(
                   "save-first",
                   "",
-                  "first add a full or delta backup of --endpoints to the archive"),
+                  "first add a full or delta backup of --endpoints, unless --revision is the newest"),
               FlagSpec.text("owner", "", "with --save-first: the owner of that backup"),
               FlagSpec.text(
                   "for-etcd",
@@ -76,7 +76,8 @@ final class ArchiveRestore {
       RestoreRequest request = offline.call(_ -> new OfflineFlags(run.flags().values()).restore());
       RestoreResult restored = offline.call(_ -> request.checkTarget()).orElse(null);
       if (restored == null) {
-        if (run.flags().values().isSet("save-first")) {
+        // The newest backup must be restored even if the store is broken or the archive is full.
+        if (run.flags().values().isSet("save-first") && !source.endsAtAskedRevision()) {
           BackupCommands.saveFirst(run, run.flags().values().text("save-first").equals("delta"));
         }
         long beganNanos = System.nanoTime();

@@ -68,6 +68,11 @@ sealed interface RestoreSource extends AutoCloseable {
     return 0;
   }
 
+  /// Whether the source is asked for the revision that its newest backup has.
+  default boolean endsAtAskedRevision() {
+    return false;
+  }
+
   /// Tells by the flags and the address what the source is.
   static RestoreSource of(ArchiveRun run) {
     String source = run.uri();
@@ -165,6 +170,16 @@ sealed interface RestoreSource extends AutoCloseable {
     @Override
     public long highestRevision() {
       return new ArchiveListing(destination).highestRevision(run.flags().clusterId("cluster-id"));
+    }
+
+    @Override
+    public boolean endsAtAskedRevision() {
+      if (!(point instanceof RestorePoint.AtRevision(long revision))) {
+        return false;
+      }
+      var listing = new ArchiveListing(destination);
+      return listing.named(run.flags().clusterId("cluster-id")).stream()
+          .anyMatch(timeline -> timeline.revision() == revision);
     }
 
     /// Several members must get the same revision while the archive may grow. So their bump cannot

@@ -104,10 +104,7 @@ public final class ArchiveListing {
                   + " the cluster's ID")
               .formatted(destination.uri("")));
     }
-    List<Timeline> named =
-        all.saved()
-            .filter(each -> List.of("", each.clusterId(), each.id()).contains(wanted))
-            .toList();
+    List<Timeline> named = named(wanted);
     List<Timeline> candidates = all.candidates(named::contains);
     // Only drills are left, and those are restored by name.
     List<Timeline> found = candidates.isEmpty() ? named : candidates;
@@ -125,6 +122,14 @@ public final class ArchiveListing {
                         ? "only drills"
                         : "several timelines that may be the newest",
                 Ancestry.describe(found.isEmpty() ? all.saved().toList() : found)));
+  }
+
+  /// The timelines with a backup that have this name or cluster ID; all of them if it is empty.
+  public List<Timeline> named(String wanted) {
+    return ancestry()
+        .saved()
+        .filter(each -> List.of("", each.clusterId(), each.id()).contains(wanted))
+        .toList();
   }
 
   /// Like [#find], but one side of a fork does not become the newest by the loss of the other.
