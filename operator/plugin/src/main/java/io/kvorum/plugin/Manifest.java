@@ -83,7 +83,10 @@ record Manifest(ObjectNode object) {
           .withPatchType(PatchType.SERVER_SIDE_APPLY)
           .withFieldManager(managers.getFirst())
           .withForce(true);
-      return client.resource(live).patch(context.build(), object.toString());
+      // A file from `kubectl get` has a resourceVersion, which each write of the status outdates.
+      ObjectNode applied = object.deepCopy();
+      applied.withObjectProperty("metadata").retain("name", "namespace", "labels", "annotations");
+      return client.resource(live).patch(context.build(), applied.toString());
     }
     // `kubectl apply` removes only the fields that it applied earlier.
     JsonNode before = json.unmarshal(last == null ? "{}" : last, JsonNode.class);
