@@ -10,15 +10,22 @@ because the parent's own Pods may already have the release's name.
 {{- $name }}
 {{- end }}
 
-{{- /* The values of `spec` as YAML, without the sections that are null. Helm itself removes only those with a default. */}}
+{{- /* The values of `spec` as YAML, without the fields that are null. Helm itself removes only those with a default. */}}
 {{- define "kvorum-cluster.spec" -}}
-{{- $spec := dict }}
-{{- range $name, $section := .Values.spec }}
-{{- if not (kindIs "invalid" $section) }}
-{{- $_ := set $spec $name $section }}
-{{- end }}
-{{- end }}
+{{- $spec := deepCopy .Values.spec }}
+{{- include "kvorum-cluster.removeNulls" $spec }}
 {{- toYaml $spec }}
+{{- end }}
+
+{{- /* It skips the `spec` of a podTemplate, which is a patch: there, null removes one of the operator's settings. */}}
+{{- define "kvorum-cluster.removeNulls" -}}
+{{- range $name, $value := . }}
+{{- if kindIs "invalid" $value }}
+{{- $_ := unset $ $name }}
+{{- else if and (kindIs "map" $value) (ne $name "spec") }}
+{{- include "kvorum-cluster.removeNulls" $value }}
+{{- end }}
+{{- end }}
 {{- end }}
 
 {{- /* The URL of the clients' Service. A parent chart calls it with `.Subcharts.ALIAS`. */}}

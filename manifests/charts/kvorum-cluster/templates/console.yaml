@@ -3,8 +3,9 @@
 {{- fail "the console needs users to log in: set auth.enabled=true" }}
 {{- end }}
 {{- $name := include "kvorum-cluster.name" . }}
-{{- $source := dig "tls" "client" "source" "None" .Values.spec }}
-{{- $showsCertificate := and (ne $source "None") (eq (dig "tls" "client" "clientAuth" "Required" .Values.spec) "Required") }}
+{{- $spec := include "kvorum-cluster.spec" . | fromYaml }}
+{{- $source := dig "tls" "client" "source" "None" $spec }}
+{{- $showsCertificate := and (ne $source "None") (eq (dig "tls" "client" "clientAuth" "Required" $spec) "Required") }}
 {{- $metadata := include "kvorum-cluster.metadata" . | fromYaml }}
 {{- $_ := set $metadata "name" (print $name "-console") }}
 {{- $_ := unset $metadata "annotations" -}}

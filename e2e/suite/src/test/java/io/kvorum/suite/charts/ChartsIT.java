@@ -219,6 +219,25 @@ final class ChartsIT {
     assertThat(Chart.CLUSTER.render(values)).contains("DoNotSchedule").doesNotContain("null");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "tls: null | --endpoints=http://",
+        "tls: {client: null} | --endpoints=http://",
+        "tls: {client: {source: null}} | --endpoints=http://",
+        "tls: {client: {source: Operator, clientAuth: null}} | --cert=",
+        "service: {name: null} | -client.",
+        "podTemplate: {spec: null} | DoNotSchedule",
+        "podTemplate: {spec: {securityContext: {runAsUser: null}}} | runAsUser: null"
+      })
+  void fieldThatIsNull_hasItsDefault_exceptInThePatchOfAPod(String spec, String words) {
+    String values =
+        "{requireZones: true, auth: {enabled: true}, console: {enabled: true}, spec: {%s}}";
+
+    assertThat(Chart.CLUSTER.render(values.formatted(spec))).contains(words);
+  }
+
   @Test
   void namedNamespaces_needNoClusterRole() {
     assertThat(
