@@ -320,6 +320,21 @@ final class RealLoopsTest {
     assertThat(status().warnings()).isNull();
   }
 
+  @Test
+  void hibernation_thatCannotBeRecorded_saysStalled_andGoesOnOnceItCan() {
+    form(1);
+    schedule(loops);
+    loops.awaitReady("storebackupschedules/nightly");
+
+    reject("PUT .*/storestates/.*", 500, WEBHOOK);
+    loops.edit("replicas: 0");
+    loops.runFor(ALMOST_THE_LIMIT);
+
+    requireStalledSoon(CLUSTER, "RequestRejected");
+    reject("", 0, "");
+    loops.runUntil(() -> status().health() == Health.HIBERNATED);
+  }
+
   /// The operator crashes after every step. A new one first takes three passes to apply the
   /// Services and the disruption budget again.
   private void runWithRestartsUntil(BooleanSupplier done) {
