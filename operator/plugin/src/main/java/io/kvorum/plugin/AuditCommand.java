@@ -81,6 +81,11 @@ final class AuditCommand implements Callable<Integer> {
   }
 
   private List<String> readLogs(KeyHistory history) {
+    if (name != null && name.contains("/")) {
+      throw new PluginException(
+          "%s is no name of a cluster; the key comes first: kubectl kvorum audit KEY [CLUSTER]"
+              .formatted(name));
+    }
     StoreCluster cluster = api.cluster(name);
     AuditLogs.Coverage coverage = new AuditLogs(api, cluster).read(history::add);
     if (!coverage.hasReadAny()) {

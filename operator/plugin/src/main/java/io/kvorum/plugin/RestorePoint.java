@@ -142,7 +142,7 @@ record RestorePoint(
     return Optional.ofNullable(cluster.restoredFrom())
         .flatMap(data -> data.lineage().findFirst())
         .map(ancestor ->
-            " For a point before the last restore or recovery, add --from-cluster-id %s."
+            " For a point before the last restore or recovery, add --from-cluster-id %s. If your --time is before that cluster too, the restore changes nothing, and names the right one."
                 .formatted(ancestor.replaceFirst("[-/].*", "")))
         .orElse("");
   }

@@ -61,7 +61,7 @@ record RestoreView(
     return switch (lost) {
       case LostWrites.Unknown(String why) when !point.isOwnPast() ->
           List.of(
-              "The store gets this data instead of its own, so you lose all writes that are not in it. They cannot be counted, because %s."
+              "You lose all writes of the running store that the restored data lacks. They cannot be counted, because %s."
                   .formatted(why));
       case LostWrites.Unknown(String why) ->
           List.of("You lose %s. They cannot be counted, because %s.".formatted(writes, why));

@@ -295,6 +295,7 @@ final class IncidentCommandsTest {
 
     assertThat(run("audit /app/%c3%bc demo --escaped", null).out())
         .startsWith(TABLE + "Note: The members' logs reach back to 2026-01-02T03:04:20Z.");
+    assertThat(run("audit demo /app/a", null).err()).contains("the key comes first");
     assertThat(run("audit /app/ü demo -o json", null).out()).contains("\"user\" : \"alice\"");
   }
 

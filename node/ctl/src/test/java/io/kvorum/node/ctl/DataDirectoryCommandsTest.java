@@ -6,7 +6,10 @@ import io.kvorum.node.etcdformat.BackupFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -94,6 +97,34 @@ final class DataDirectoryCommandsTest {
     CommandRun newest = restore.apply(1);
     assertThat(newest.exitCode()).as(newest.errors()).isZero();
     assertThat(restore.apply(2).errors()).contains("127.0.0.1:1");
+  }
+
+  /// After two restores, nobody remembers which ID the cluster had at a time.
+  @Test
+  void timeBeforeATimeline_isAnsweredWithTheOneThatHasIt() throws IOException {
+    Path backup = directory.resolve("empty.db");
+    BackupFile.writeEmpty(backup);
+    Path archive = Files.createDirectory(directory.resolve("archive"));
+    Function<String, String> save =
+        name -> {
+          Set<String> before = Set.of(Objects.requireNonNull(archive.toFile().list()));
+          succeed("restore", backup.toString(), "--initial-cluster-token=" + name, data(name));
+          String old = directory.resolve(name).toString();
+          succeed("restore", old, "--from-data-dir", "--save-to=" + archive, data(name + "-copy"));
+          return Stream.of(Objects.requireNonNull(archive.toFile().list()))
+              .filter(each -> !before.contains(each))
+              .findFirst()
+              .orElseThrow();
+        };
+    String first = save.apply("first");
+    String time = "--time=" + Instant.now();
+    String second = save.apply("second");
+
+    assertThat(
+            CommandRun.of("restore", archive.toString(), "--cluster-id=" + second, time, data("a"))
+                .errors())
+        .contains("the backups of that time are in the timeline " + first + "-1");
+    succeed("restore", archive.toString(), "--cluster-id=" + first + "-1", time, data("b"));
   }
 
   private String data(String name) {

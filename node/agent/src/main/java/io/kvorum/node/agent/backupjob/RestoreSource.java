@@ -158,12 +158,36 @@ sealed interface RestoreSource extends AutoCloseable {
         return fetchObject(e, report);
       }
       var retrieval = new Retrieval(catalog, run.work(), run::progress);
-      ChainTarget target = retrieval.find(point, run.flags().backupName("backup"));
+      ChainTarget target;
+      try {
+        target = retrieval.find(point, run.flags().backupName("backup"));
+      } catch (ArchiveException e) {
+        throw withOtherTimeline(e, catalog);
+      }
       requireSufficientBump(target.revision());
       Retrieval.Retrieved retrieved = retrieval.retrieve(target);
       put(report, catalog, retrieved.route().all().getLast(), target);
       report.warn(retrieval.warnings());
       return retrieved.file();
+    }
+
+    /// Only the archive knows which of a cluster's former IDs was in use at a time.
+    private ArchiveException withOtherTimeline(ArchiveException failure, Catalog searched) {
+      if (failure.reason() != ArchiveException.Reason.OUT_OF_RANGE
+          || !(point instanceof RestorePoint.AtTime(Instant time))) {
+        return failure;
+      }
+      return new ArchiveListing(destination)
+          .timelineAt(time)
+          .map(Timeline::id)
+          .filter(id -> !id.equals(searched.directory().timeline()))
+          .map(id ->
+              new ArchiveException(
+                  failure.reason(),
+                  "%s; the backups of that time are in the timeline %s, so give that as the cluster ID"
+                      .formatted(failure.getMessage(), id),
+                  failure))
+          .orElse(failure);
     }
 
     /// Clients may have moved between timelines, so all count but other drills.

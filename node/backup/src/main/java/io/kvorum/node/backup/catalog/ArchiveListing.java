@@ -3,9 +3,12 @@ package io.kvorum.node.backup.catalog;
 import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.backup.ArchiveException.Reason;
 import io.kvorum.node.backup.destination.Destination;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /// All timelines of a destination. Other directories are not listed.
@@ -122,6 +125,15 @@ public final class ArchiveListing {
                         ? "only drills"
                         : "several timelines that may be the newest",
                 Ancestry.describe(found.isEmpty() ? all.saved().toList() : found)));
+  }
+
+  /// The timeline that had begun last at a time, apart from drills. Each restore begins one, so it
+  /// has the state of that time if any has.
+  public Optional<Timeline> timelineAt(Instant time) {
+    return ancestry()
+        .saved()
+        .filter(each -> !each.isDrill() && !each.backups().getFirst().time().isAfter(time))
+        .max(Comparator.comparing(each -> each.backups().getFirst().time()));
   }
 
   /// The timelines with a backup that have this name or cluster ID; all of them if it is empty.
