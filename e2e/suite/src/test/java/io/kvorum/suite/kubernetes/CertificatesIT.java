@@ -101,6 +101,7 @@ final class CertificatesIT {
   }
 
   @Test
+  @Tag("nightly")
   void membersBeginToEncrypt_andKeepWhatWorks() throws Exception {
     form("plain", "tls: {peer: {source: None}}");
     try (var client = new StoreClient(kubernetes.endpoints("plain").getFirst())) {
@@ -166,6 +167,7 @@ final class CertificatesIT {
   }
 
   @Test
+  @Tag("nightly")
   void members_haveAuthoritiesOfClients_onlyWhileTheyAskForCertificates() {
     String clientAuth = "{\"tls\":{\"client\":{\"clientAuth\":\"%s\"}}}";
     form("own", "tls: {client: {source: Operator, clientAuth: None}}");

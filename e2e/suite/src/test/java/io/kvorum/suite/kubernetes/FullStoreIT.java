@@ -40,6 +40,7 @@ final class FullStoreIT {
   }
 
   @Test
+  @Tag("nightly")
   void kvorum_freesItsSpace() {
     fill("", "32Mi");
   }

@@ -40,6 +40,7 @@ final class RestoreInPlaceIT {
   }
 
   @Test
+  @Tag("nightly")
   void badDeletion_isUndoneInPlace_andThatIsUndoneAgain() throws Exception {
     kubernetes.applyCluster("live", "storage: {size: 1Gi, retention: {whenDeleted: Delete}}");
     kubernetes.awaitSettled("live", 3, BOUND);
@@ -120,6 +121,7 @@ final class RestoreInPlaceIT {
   }
 
   @Test
+  @Tag("nightly")
   void oneManifest_isRightOnTheFirstDay_andAfterEachDisaster() throws Exception {
     try (S3Server s3 = new S3Server(directory)) {
       trial.applyCredentials(S3Server.SECRET_KEY);
@@ -250,6 +252,7 @@ final class RestoreInPlaceIT {
   }
 
   @Test
+  @Tag("nightly")
   void upstreamEtcd_isRestoredAndRecovered() {
     kubernetes.needsUpstreamEtcd();
     String destination = BackupFixture.claim(kubernetes, "of-etcd");

@@ -108,6 +108,7 @@ final class UsersIT {
 
   @ParameterizedTest
   @MethodSource("setUps")
+  @Tag("nightly")
   void clusterWithUsers_isScaledHealedUpgradedAndSaved(
       String engine, String clientAuth, String type) throws IOException {
     boolean isEtcd = engine.equals("Etcd");
