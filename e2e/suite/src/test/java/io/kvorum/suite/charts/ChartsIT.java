@@ -233,9 +233,10 @@ final class ChartsIT {
       })
   void fieldThatIsNull_hasItsDefault_exceptInThePatchOfAPod(String spec, String words) {
     String values =
-        "{requireZones: true, auth: {enabled: true}, console: {enabled: true}, spec: {%s}}";
+        "{requireZones: true, auth: {enabled: true}, console: {enabled: true}, spec: {%s}}"
+            .formatted(spec);
 
-    assertThat(Chart.CLUSTER.render(values.formatted(spec))).contains(words);
+    assertThat(Chart.CLUSTER.render(values)).contains(words);
   }
 
   @Test
