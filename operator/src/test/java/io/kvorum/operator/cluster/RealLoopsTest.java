@@ -445,6 +445,10 @@ final class RealLoopsTest {
     /// The requests that have failed, each with the number of steps before it.
     private final Set<String> failed = new HashSet<>();
 
+    /// The requests that failed when they last had this position. Steps may come before a retry:
+    /// the operator takes back the mark of a member that it could not remove, and sets it again.
+    private final Set<String> awaitingRetry = new HashSet<>();
+
     private int steps;
     private int requests;
     private boolean hasFailed;
@@ -479,7 +483,9 @@ final class RealLoopsTest {
       boolean isDryRun = String.valueOf(request.uri().getQuery()).contains("dryRun");
       // A rollout repeats its dry run, and would never end if that always failed.
       long moment = isDryRun ? -loops.api.generation(CLUSTER) : steps;
-      if (++requests == position && failed.add(moment + " " + line)) {
+      boolean isAtPosition = ++requests == position;
+      if (isAtPosition && !awaitingRetry.remove(line) && failed.add(moment + " " + line)) {
+        awaitingRetry.add(line);
         int code = codes.get((position + failed.size()) % codes.size());
         hasFailed = true;
         metOutage = OUTAGES.contains(code) && !line.matches("POST .*/events");
