@@ -39,12 +39,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Clients behind a load balancer leave a member that fails their calls, and nobody else is worse
 /// off. Only the nightly tests check how long that takes.
+///
+/// It runs alone, because its leases live for seconds, and because a member is slow only by
+/// comparison with peers that have their CPU.
+@Isolated
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("store")
 final class DegradedMemberIT {
