@@ -17,6 +17,7 @@ import java.lang.invoke.MethodHandle;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 
 /// An ext4 file system in a file. It can lose what was not synced, as in a power cut.
@@ -115,11 +116,17 @@ public final class LoopDisk implements AutoCloseable {
   }
 
   /// Mounts what has reached the disk.
-  void remount() {
+  ///
+  /// It mounts a copy of the image. A mount namespace that another test has made meanwhile still
+  /// holds the file system that was shut down, and mounting the same file would return that one.
+  void remount() throws IOException {
     Await.until(
         "the killed programs have left " + root,
         BOUND,
         () -> Program.command("umount", root.toString()).run(BOUND).exitCode() == 0);
+    Path copy = Path.of(image + ".copy");
+    run("cp", "--sparse=always", image.toString(), copy.toString());
+    Files.move(copy, image, StandardCopyOption.REPLACE_EXISTING);
     mount();
   }
 

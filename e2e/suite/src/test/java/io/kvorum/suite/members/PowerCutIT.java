@@ -193,6 +193,26 @@ final class PowerCutIT {
     }
   }
 
+  /// Other tests start Pods and members in mount namespaces, and each of those keeps every disk that
+  /// was mounted at its start.
+  @Test
+  void diskThatAnotherNamespaceKeeps_comesBackWithWhatWasSynced() throws IOException {
+    try (var disk = new LoopDisk(directory);
+        Program other =
+            Program.command("unshare", "--mount", "sh", "-c", "echo unshared; exec sleep infinity")
+                .start()) {
+      other.awaitLine("unshared", BOUND);
+      Path synced = Files.writeString(disk.root().resolve("synced"), "kept");
+      disk.sync();
+      Path unsynced = Files.writeString(disk.root().resolve("unsynced"), "lost");
+      disk.shutDown();
+      disk.remount();
+      assertThat(synced).hasContent("kept");
+      assertThat(unsynced).doesNotExist();
+      Files.writeString(unsynced, "writable");
+    }
+  }
+
   private static void untilHit(String what, Callable<Boolean> cut) throws Exception {
     for (int cuts = 0; cuts < MAX_CUTS_PER_HIT; cuts++) {
       System.out.println("power cut: " + what);
