@@ -52,68 +52,67 @@
     <!-- Libraries -->
     <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awssdk.version>2.59.7</awssdk.version>
-    <azure-blob.version>12.35.0</azure-blob.version>
-    <azure-http.version>1.1.6</azure-http.version>
-    <azure-identity.version>1.18.4</azure-identity.version>
+    <awssdk.version>2.61.10</awssdk.version>
+    <azure-blob.version>12.37.3</azure-blob.version>
+    <azure-http.version>1.4.0</azure-http.version>
+    <azure-identity.version>1.19.1</azure-identity.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <cron-utils.version>9.2.1</cron-utils.version>
     <commons-compress.version>1.28.0</commons-compress.version>
     <corretto-crypto.version>2.5.0</corretto-crypto.version>
-    <errorprone.version>2.50.0</errorprone.version>
-    <!-- The version that the operator SDK is built and tested with. -->
-    <fabric8.version>7.8.0</fabric8.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <!-- The major version that the operator SDK is built with. The next one needs Jackson 3, and the SDK uses Jackson 2. -->
+    <fabric8.version>7.9.0</fabric8.version>
     <google-cloud-storage.version>2.82.0</google-cloud-storage.version>
-    <grpc.version>1.85.1</grpc.version>
-    <gson.version>2.14.0</gson.version>
+    <grpc.version>1.86.0</grpc.version>
+    <gson.version>2.15.0</gson.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <jackson.version>2.23.0</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
     <javaoperatorsdk.version>5.5.0</javaoperatorsdk.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jetcd.version>0.8.7</jetcd.version>
     <jib.version>0.28.1</jib.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
-    <logback.version>1.6.8</logback.version>
+    <logback.version>1.6.10</logback.version>
     <luaj.version>3.0.1</luaj.version>
     <!-- The minor version that gRPC is built with. The member uses the internals of both. -->
     <netty.version>4.2.22.Final</netty.version>
-    <nimbus-jose.version>10.10</nimbus-jose.version>
-    <nullaway.version>0.14.3</nullaway.version>
-    <opentelemetry.version>1.68.0</opentelemetry.version>
+    <nimbus-jose.version>10.11.1</nimbus-jose.version>
+    <nullaway.version>0.14.4</nullaway.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>
     <prometheus.version>1.10.0</prometheus.version>
-    <protobuf.version>4.36.2</protobuf.version>
-    <!-- The newest plugin with a linux-x86_64 binary; it works with the newer runtime. -->
-    <protoc-gen-grpc-java.version>1.83.1</protoc-gen-grpc-java.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
-    <s3proxy.version>2.7.0</s3proxy.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
+    <s3proxy.version>4.1.0</s3proxy.version>
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml.version>2.7</snakeyaml.version>
-    <xz.version>1.12</xz.version>
+    <xz.version>1.13</xz.version>
 
     <!-- Libraries that others bring in several versions -->
-    <azure-core.version>1.59.0</azure-core.version>
+    <animal-sniffer.version>1.28</animal-sniffer.version>
+    <azure-core.version>1.62.0</azure-core.version>
     <azure-json.version>1.5.1</azure-json.version>
-    <commons-codec.version>1.19.0</commons-codec.version>
-    <guava.version>33.6.0-jre</guava.version>
-    <httpcore.version>4.4.15</httpcore.version>
+    <commons-codec.version>1.23.0</commons-codec.version>
+    <guava.version>33.8.0-jre</guava.version>
+    <httpcore.version>4.4.16</httpcore.version>
     <j2objc.version>3.1</j2objc.version>
 
     <!-- Maven plugins -->
-    <exec-plugin.version>3.6.4</exec-plugin.version>
+    <exec-plugin.version>3.8.1</exec-plugin.version>
     <google-java-format.version>2.0.0</google-java-format.version>
-    <jdeb.version>1.14</jdeb.version>
+    <jdeb.version>1.15</jdeb.version>
     <maven-clean.version>3.5.0</maven-clean.version>
     <maven-compiler.version>3.16.0</maven-compiler.version>
     <maven-dependency.version>3.11.0</maven-dependency.version>
-    <maven-enforcer.version>3.7.0</maven-enforcer.version>
+    <maven-enforcer.version>3.8.0</maven-enforcer.version>
     <maven-jar.version>3.5.1</maven-jar.version>
     <maven-resources.version>3.5.0</maven-resources.version>
-    <maven-surefire.version>3.6.1</maven-surefire.version>
-    <protobuf-plugin.version>3.10.3</protobuf-plugin.version>
-    <spotless.version>3.11.0</spotless.version>
+    <maven-surefire.version>3.7.0</maven-surefire.version>
+    <protobuf-plugin.version>5.1.14</protobuf-plugin.version>
+    <spotless.version>3.12.0</spotless.version>
 
     <!-- JVM flags of every test: RocksDB and Netty load native code; what the compiler just wrote needs no verifying. -->
     <test.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Xmx2g -XX:+UseSerialGC
@@ -236,6 +235,11 @@
         <groupId>org.apache.httpcomponents</groupId>
         <artifactId>httpcore</artifactId>
         <version>${httpcore.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>animal-sniffer-annotations</artifactId>
+        <version>${animal-sniffer.version}</version>
       </dependency>
 
       <dependency>
@@ -638,6 +642,10 @@
                   <version>[25,)</version>
                   <message>Kvorum builds with JDK 25. Use ./kvorum build, which finds one, or set JAVA_HOME.</message>
                 </requireJavaVersion>
+                <requireMavenVersion>
+                  <version>[3.10,)</version>
+                  <message>Kvorum builds with Maven 3.10. Use ./kvorum build or ./mvnw, which download it.</message>
+                </requireMavenVersion>
                 <!-- All paths to a library must ask for one version, or this file must choose it. -->
                 <dependencyConvergence/>
               </rules>

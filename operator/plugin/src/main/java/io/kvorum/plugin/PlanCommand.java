@@ -133,7 +133,7 @@ final class PlanCommand implements Callable<Integer> {
     if (!nodes.isEmpty() && nodes.stream().noneMatch(NodeView::open)) {
       notes.add("No node takes the new Pods now. The plan assumes that such nodes are added.");
     }
-    return notes;
+    return List.copyOf(notes);
   }
 
   /// Notes on where the operator's actions may differ from the plan.

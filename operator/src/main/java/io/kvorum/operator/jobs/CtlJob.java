@@ -5,7 +5,7 @@ import io.fabric8.kubernetes.api.model.ContainerBuilder;
 import io.fabric8.kubernetes.api.model.EnvVar;
 import io.fabric8.kubernetes.api.model.EnvVarBuilder;
 import io.fabric8.kubernetes.api.model.HasMetadata;
-import io.fabric8.kubernetes.api.model.KeyToPath;
+import io.fabric8.kubernetes.api.model.KeyToPathBuilder;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.OwnerReferenceBuilder;
@@ -500,7 +500,10 @@ public final class CtlJob {
             .withName(name)
             .withNewSecret()
             .withSecretName(secret)
-            .withItems(keys.stream().map(key -> new KeyToPath(key, null, key)).toList())
+            .withItems(
+                keys.stream()
+                    .map(key -> new KeyToPathBuilder().withKey(key).withPath(key).build())
+                    .toList())
             .endSecret(),
         path,
         true);

@@ -119,7 +119,7 @@ public final class PodDryRun {
     var added = new ArrayList<>(running.getFirst().getTolerations());
     running.forEach(pod -> added.retainAll(pod.getTolerations()));
     added.removeAll(asked.getTolerations());
-    return added;
+    return List.copyOf(added);
   }
 
   /// Whether Kubernetes accepts the Pod of `newer` and rejects that of `older`. It tries `newer`

@@ -3,7 +3,7 @@ package io.kvorum.operator.objects;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerBuilder;
 import io.fabric8.kubernetes.api.model.ContainerPortBuilder;
-import io.fabric8.kubernetes.api.model.KeyToPath;
+import io.fabric8.kubernetes.api.model.KeyToPathBuilder;
 import io.fabric8.kubernetes.api.model.LocalObjectReference;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
@@ -335,7 +335,7 @@ public final class PodTemplate {
                           plane == Plane.CLIENT
                               ? Stream.of(CLIENT_CA)
                               : PASSWORDS.stream().filter(_ -> settings.hasAdminPort()))
-                      .map(key -> new KeyToPath(key, null, key))
+                      .map(key -> new KeyToPathBuilder().withKey(key).withPath(key).build())
                       .toList())
               .endSecret()
               .build());

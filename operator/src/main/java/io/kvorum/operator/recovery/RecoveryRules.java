@@ -576,7 +576,7 @@ public final class RecoveryRules {
     }
     steps.add(enlist(s, next, first));
     steps.add(new Step.FencePod(first.name(), pod.uid(), false, ""));
-    return steps;
+    return List.copyOf(steps);
   }
 
   /// Retires the old members: StoreMembers first, or the operator would relabel their volumes.

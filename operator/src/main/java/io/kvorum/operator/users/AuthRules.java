@@ -301,7 +301,7 @@ public final class AuthRules {
           .filter(other -> !other.equals(role) && seen.tenants().foreign().contains(other))
           .forEach(other -> changes.add(AccountRules.revokeRole(user, other)));
     }
-    return changes;
+    return List.copyOf(changes);
   }
 
   /// The step that enables or disables authentication, if due. Root and the operator must be able

@@ -8,7 +8,6 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.UncheckedIOException;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -104,9 +103,7 @@ public final class Json {
     if (found == null || !found.isArray()) {
       return List.of();
     }
-    var items = new ArrayList<JsonNode>(found.size());
-    found.forEach(items::add);
-    return items;
+    return found.valueStream().toList();
   }
 
   public static List<String> texts(@Nullable JsonNode node, String... path) {

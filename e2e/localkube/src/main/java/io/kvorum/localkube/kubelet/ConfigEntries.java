@@ -6,6 +6,7 @@ import io.kvorum.localkube.api.ApiClient;
 import io.kvorum.localkube.json.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -38,7 +39,7 @@ final class ConfigEntries {
     for (Map.Entry<String, JsonNode> each : Json.fields(object.get(), "binaryData")) {
       entries.put(each.getKey(), decoded(each.getValue()));
     }
-    return entries;
+    return Collections.unmodifiableMap(entries);
   }
 
   static String text(byte[] value) {

@@ -193,8 +193,8 @@ final class PowerCutIT {
     }
   }
 
-  /// Other tests start Pods and members in mount namespaces, and each of those keeps every disk that
-  /// was mounted at its start.
+  /// Other tests start Pods and members in mount namespaces, and each of those keeps every disk
+  /// that was mounted at its start.
   @Test
   void diskThatAnotherNamespaceKeeps_comesBackWithWhatWasSynced() throws IOException {
     try (var disk = new LoopDisk(directory);

@@ -60,9 +60,9 @@ final class ImagesIT {
 
   @Test
   void store_isSmall_andSharesSystemAndJavaWithTheOperator() throws IOException {
-    // Unchanged jars are 92 MB of it: 32 for RocksDB on five kinds of processor, 6 for Azure and 5
+    // Unchanged jars are 96 MB of it: 36 for RocksDB on five kinds of processor, 6 for Azure and 5
     // for Google.
-    assertThat(Files.size(archive("store"))).isLessThanOrEqualTo(161_000_000);
+    assertThat(Files.size(archive("store"))).isLessThanOrEqualTo(165_000_000);
     assertThat(store.layers().subList(0, 2)).isEqualTo(operator.layers().subList(0, 2));
   }
 

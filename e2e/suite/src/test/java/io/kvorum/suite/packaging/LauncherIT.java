@@ -53,6 +53,19 @@ final class LauncherIT {
   }
 
   @Test
+  void mavenOnThePath_isRunOnlyIfItIsNewEnough() {
+    String maven =
+        """
+        printf '%%s\\n' '#!/bin/sh' 'echo Apache Maven %s' 'echo "$@" >arguments' >bin/mvn
+        chmod +x bin/mvn
+        """;
+
+    assertThat(shell(maven.formatted("3.9.16") + BUILD).errors()).contains("cannot download Maven");
+    assertThat(shell(maven.formatted("3.10.0") + BUILD).exitCode()).isZero();
+    assertThat(directory.resolve("arguments")).content().contains("-am package");
+  }
+
+  @Test
   void mavenWithAnotherChecksum_isNotRun() {
     Program.Result result = shell(BUILD);
 

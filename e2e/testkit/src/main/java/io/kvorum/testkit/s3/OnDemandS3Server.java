@@ -37,7 +37,9 @@ public final class OnDemandS3Server implements AutoCloseable {
   public OnDemandS3Server(InetSocketAddress address, Path buckets, Path settings, Starter starter)
       throws IOException {
     this.backend =
-        new S3Backend(new InetSocketAddress(address.getAddress(), address.getPort() + 1));
+        new S3Backend(
+            new InetSocketAddress(address.getAddress(), address.getPort() + 1),
+            S3Server.Storage.FILES);
     this.filter = new S3Filter(backend, buckets);
     this.command = backend.command(buckets, settings, /* checksKeys= */ false);
     this.starter = starter;

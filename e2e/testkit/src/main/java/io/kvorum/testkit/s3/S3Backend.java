@@ -35,9 +35,11 @@ final class S3Backend {
   }
 
   private final InetSocketAddress address;
+  private final S3Server.Storage storage;
 
-  S3Backend(InetSocketAddress address) {
+  S3Backend(InetSocketAddress address, S3Server.Storage storage) {
     this.address = address;
+    this.storage = storage;
   }
 
   /// Writes the settings, and returns the command that runs s3proxy with them.
@@ -53,7 +55,9 @@ final class S3Backend {
       properties.setProperty("s3proxy.credential", S3Server.SECRET_KEY);
     }
     properties.setProperty("s3proxy.ignore-unknown-headers", "true");
-    properties.setProperty("jclouds.provider", "filesystem");
+    properties.setProperty(
+        "jclouds.provider",
+        storage == S3Server.Storage.FILES ? "filesystem-nio2" : "transient-nio2");
     properties.setProperty("jclouds.filesystem.basedir", buckets.toString());
     try (OutputStream out = Files.newOutputStream(settings)) {
       properties.store(out, null);

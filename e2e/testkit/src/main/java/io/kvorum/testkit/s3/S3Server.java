@@ -31,6 +31,13 @@ import java.util.concurrent.Executors;
 /// ```
 public final class S3Server implements AutoCloseable {
 
+  /// Where the objects are.
+  public enum Storage {
+    FILES,
+    /// Only here does s3proxy accept server-side encryption. A client must create the buckets.
+    MEMORY
+  }
+
   public static final String ACCESS_KEY = "kvorum-test";
   public static final String SECRET_KEY = "kvorum-test-secret";
 
@@ -51,12 +58,16 @@ public final class S3Server implements AutoCloseable {
 
   /// Starts a server with its data in `directory`, and waits until it is ready.
   public S3Server(Path directory) throws IOException {
+    this(directory, Storage.FILES);
+  }
+
+  public S3Server(Path directory, Storage storage) throws IOException {
     answerWithoutDelay();
     buckets = Files.createDirectories(directory.toAbsolutePath().resolve("buckets"));
-    var backend = new S3Backend(new InetSocketAddress(address, BACKEND_PORT));
+    var backend = new S3Backend(new InetSocketAddress(address, BACKEND_PORT), storage);
     Path settings = directory.resolve("s3proxy.conf");
     s3proxy = Program.command(backend.command(buckets, settings, /* checksKeys= */ true)).start();
-    s3proxy.awaitLine("Started Server@", S3Backend.BOUND);
+    s3proxy.awaitWhileAlive("s3proxy listens", S3Backend.BOUND, backend::listens);
     filter = new S3Filter(backend, buckets);
     serve(HttpServer.create(), PORT);
   }

@@ -51,6 +51,9 @@ final class S3DestinationIT {
   private static final S3Attempts.Timing NO_PAUSES =
       new S3Attempts.Timing(Duration.ofNanos(100), LONG_TIMEOUT, LONG_TIMEOUT, Duration.ZERO);
 
+  private static final AwsBasicCredentials CREDENTIALS =
+      AwsBasicCredentials.create(S3Server.ACCESS_KEY, S3Server.SECRET_KEY);
+
   private final S3Server server;
   private final Path bucket;
   private final S3Options options;
@@ -216,7 +219,7 @@ final class S3DestinationIT {
     var content = DestinationContract.failingAfter(S3Upload.partBytes(1), new IOException("lost"));
     assertThatThrownBy(() -> destination.create("killed", content))
         .isInstanceOf(UncheckedIOException.class);
-    List<S3Call> calls = record();
+    List<S3Call> calls = record(server);
 
     destination.abortUploads("", Duration.ofHours(1));
     // s3proxy says of every upload that it began just now.
@@ -230,10 +233,16 @@ final class S3DestinationIT {
   }
 
   @Test
-  void writes_carryDigestAndKmsKey() {
-    List<S3Call> calls = record();
-    try (var encrypting =
-        open("s3://backups/kms", new S3Options(server.endpoint(), null, true, null, "key-1"))) {
+  void writes_carryDigestAndKmsKey(@TempDir Path directory) throws IOException {
+    List<S3Call> calls;
+    try (var inMemory = new S3Server(directory, S3Server.Storage.MEMORY);
+        var client = S3Clients.create(at(inMemory.endpoint()), () -> CREDENTIALS);
+        var encrypting =
+            open(
+                "s3://backups/kms",
+                new S3Options(inMemory.endpoint(), null, true, null, "key-1"))) {
+      client.createBucket(request -> request.bucket("backups"));
+      calls = record(inMemory);
       for (int length : List.of(1, S3Upload.partBytes(1))) {
         assertThat(encrypting.create("o" + length, new ByteArrayInputStream(new byte[length])))
             .isTrue();
@@ -395,7 +404,7 @@ final class S3DestinationIT {
     server.filter().reject(call -> calls.test(call) ? Optional.of(rejection) : Optional.empty());
   }
 
-  private List<S3Call> record() {
+  private static List<S3Call> record(S3Server server) {
     var calls = new CopyOnWriteArrayList<S3Call>();
     server
         .filter()
@@ -425,8 +434,7 @@ final class S3DestinationIT {
   }
 
   private static Destination open(String uri, S3Options options) {
-    var credentials = AwsBasicCredentials.create(S3Server.ACCESS_KEY, S3Server.SECRET_KEY);
-    return new S3Destination(BucketAddress.parse(uri), options, () -> credentials, NO_PAUSES);
+    return new S3Destination(BucketAddress.parse(uri), options, () -> CREDENTIALS, NO_PAUSES);
   }
 
   private Destination signing(String accessKey, String secretKey) {

@@ -38,7 +38,7 @@ public final class SrvEndpoints {
         errors.line("ignoring discovered insecure endpoint \"" + service.url() + "\"");
       }
     }
-    return endpoints;
+    return List.copyOf(endpoints);
   }
 
   private static List<ClientSrvRecords.Service> listed(String domain, String suffix)

@@ -48,6 +48,6 @@ public final class ForceNewCluster {
       long index = last.index() + 1 + entries.size();
       entries.add(new Entry(last.term(), index, EntryType.MEMBERSHIP, change));
     }
-    return entries;
+    return List.copyOf(entries);
   }
 }

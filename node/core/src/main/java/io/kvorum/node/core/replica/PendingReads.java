@@ -77,7 +77,7 @@ final class PendingReads {
       confirmed.removeFirst().batches.forEach(batch -> callers.addAll(batch.callers));
     }
     readers -= callers.size();
-    return callers;
+    return List.copyOf(callers);
   }
 
   /// Removes and returns the readers whose deadline has passed.
@@ -102,6 +102,6 @@ final class PendingReads {
     confirmed.forEach(done -> sweep.accept(done.batches));
     waiting.removeIf(batch -> batch.callers.isEmpty());
     readers -= callers.size();
-    return callers;
+    return List.copyOf(callers);
   }
 }

@@ -90,8 +90,11 @@ final class RequestDecodingTest {
         .isEqualTo(put.getSerializedSize());
   }
 
-  private static int arrayBytes(ByteString bytes) {
-    return bytes.asReadOnlyByteBuffer().capacity();
+  /// The length of the array that a string keeps in memory. Protobuf's views hide it.
+  private static int arrayBytes(ByteString bytes) throws ReflectiveOperationException {
+    var array = bytes.getClass().getDeclaredField("bytes");
+    array.setAccessible(true);
+    return ((byte[]) array.get(bytes)).length;
   }
 
   private static PutRequest parsePut(ByteString request) throws ReflectiveOperationException {
