@@ -123,8 +123,7 @@ func deleteRange(in *pb.DeleteRangeRequest) clientv3.Op {
 
 // asStatus keeps the code and the text of the error that the client gave its caller.
 func asStatus(err error) error {
-	var known rpctypes.EtcdError
-	if errors.As(err, &known) {
+	if known, ok := errors.AsType[rpctypes.EtcdError](err); ok {
 		return status.Error(known.Code(), known.Error())
 	}
 	return err

@@ -56,10 +56,8 @@ func runCloudDisk(directory string) {
 
 	root, forever := &fs.Inode{}, 24*time.Hour
 	server := must(fs.Mount(files, root, &fs.Options{
-		MountOptions: fuse.MountOptions{
-			DirectMountStrict: true, DisableXAttrs: true, MaxWrite: maxOperationBytes,
-			MaxBackground: 256, ExtraCapabilities: fuse.CAP_ASYNC_DIO,
-		},
+		DirectMountStrict: true, DisableXAttrs: true, MaxWrite: maxOperationBytes,
+		MaxBackground: 256, ExtraCapabilities: fuse.CAP_ASYNC_DIO,
 		AttrTimeout: &forever,
 		OnAdd: func(ctx context.Context) {
 			root.AddChild("disk", root.NewPersistentInode(ctx, disk, fs.StableAttr{}), false)

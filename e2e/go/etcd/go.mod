@@ -1,6 +1,6 @@
 module kvorum.io/e2e/go/etcd
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/hanwen/go-fuse/v2 v2.12.1
@@ -10,6 +10,8 @@ require (
 	go.etcd.io/etcd/etcdctl/v3 v3.6.18
 	go.etcd.io/etcd/etcdutl/v3 v3.6.18
 	go.etcd.io/etcd/server/v3 v3.6.18
+	go.uber.org/zap v1.27.0
+	golang.org/x/sys v0.50.0
 	google.golang.org/grpc v1.83.2
 )
 
@@ -71,10 +73,8 @@ require (
 	go.opentelemetry.io/otel/trace v1.47.0 // indirect
 	go.opentelemetry.io/proto/otlp v1.11.0 // indirect
 	go.uber.org/multierr v1.11.0 // indirect
-	go.uber.org/zap v1.27.0
 	golang.org/x/crypto v0.60.0 // indirect
 	golang.org/x/net v0.64.0 // indirect
-	golang.org/x/sys v0.50.0
 	golang.org/x/text v0.44.0 // indirect
 	golang.org/x/time v0.9.0 // indirect
 	google.golang.org/genproto/googleapis/api v0.0.0-20260803160001-6ac0973c030d // indirect

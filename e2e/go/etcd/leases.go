@@ -33,15 +33,13 @@ func runLeases(arguments []string) {
 	var next, givenUp atomic.Int64
 	var granters sync.WaitGroup
 	for range leaseGranters {
-		granters.Add(1)
-		go func() {
-			defer granters.Done()
+		granters.Go(func() {
 			for next.Add(1) <= *count {
 				if err := holdLease(client, *ttl, &givenUp); err != nil {
 					log.Fatal(err)
 				}
 			}
-		}()
+		})
 	}
 	granters.Wait()
 	fmt.Println("granted")

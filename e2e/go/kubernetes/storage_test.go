@@ -10,6 +10,7 @@ package kubernetes
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"testing"
@@ -109,7 +110,6 @@ var otherTests = map[string]test{
 	"DeleteWithSuggestion":                       plain(upstream.RunTestDeleteWithSuggestion),
 	"DeleteWithSuggestionAndConflict":            plain(upstream.RunTestDeleteWithSuggestionAndConflict),
 	"DeleteWithSuggestionOfDeletedObject":        plain(upstream.RunTestDeleteWithSuggestionOfDeletedObject),
-	"Get":                                        plain(upstream.RunTestGet),
 	"GuaranteedUpdateWithConflict":               plain(upstream.RunTestGuaranteedUpdateWithConflict),
 	"GuaranteedUpdateWithSuggestionAndConflict":  plain(upstream.RunTestGuaranteedUpdateWithSuggestionAndConflict),
 	"GuaranteedUpdateWithTTL":                    plain(upstream.RunTestGuaranteedUpdateWithTTL),
@@ -123,7 +123,6 @@ var otherTests = map[string]test{
 	"ValidateDeletionWithSuggestion":             plain(upstream.RunTestValidateDeletionWithSuggestion),
 	"Watch":                                      plain(upstream.RunTestWatch),
 	"WatchContextCancel":                         plain(upstream.RunTestWatchContextCancel),
-	"WatchDeleteEventObjectHaveLatestRV":         plain(upstream.RunTestWatchDeleteEventObjectHaveLatestRV),
 	"WatchFromNonZero":                           plain(upstream.RunTestWatchFromNonZero),
 	"WatchInitializationSignal":                  plain(upstream.RunTestWatchInitializationSignal),
 	"WatcherTimeout":                             plain(upstream.RunTestWatcherTimeout),
@@ -140,11 +139,17 @@ var otherTests = map[string]test{
 	"DeleteExpectedTransformOrDecodeError": func(t *testing.T, s *store) {
 		upstream.RunTestDeleteExpectedTransformOrDecodeError(t.Context(), t, s, s.transformer.failing.Store)
 	},
+	"DeleteOnce": func(t *testing.T, s *store) {
+		upstream.RunTestDeleteOnce(t.Context(), t, s, "", s.codec)
+	},
 	"DeleteWithConflictAndMissingExpectedTransformOrDecodeError": func(t *testing.T, s *store) {
 		upstream.RunTestDeleteWithConflictAndMissingExpectedTransformOrDecodeError(t.Context(), t, s, s.transformer.failing.Store)
 	},
 	"DeleteWithSuggestionAndMissingExpectedTransformOrDecodeError": func(t *testing.T, s *store) {
 		upstream.RunTestDeleteWithSuggestionAndMissingExpectedTransformOrDecodeError(t.Context(), t, s)
+	},
+	"Get": func(t *testing.T, s *store) {
+		upstream.RunTestGet(t.Context(), t, s, s.increaseRevision)
 	},
 	"GetListNonRecursive": func(t *testing.T, s *store) {
 		upstream.RunTestGetListNonRecursive(t.Context(), t, s.increaseRevision, s)
@@ -158,14 +163,38 @@ var otherTests = map[string]test{
 	"ListPaginationRareObject": func(t *testing.T, s *store) {
 		upstream.RunTestListPaginationRareObject(t.Context(), t, s, nil)
 	},
+	"OptimisticConcurrency": func(t *testing.T, s *store) {
+		upstream.RunTestOptimisticConcurrency(t.Context(), t, s, false, s.writes)
+	},
 	"ProgressNotify": func(t *testing.T, s *store) {
 		upstream.RunOptionalTestProgressNotify(t.Context(), t, s, s.increaseRevision)
 	},
 	"Stats": func(t *testing.T, s *store) {
 		upstream.RunTestStats(t.Context(), t, s, s.codec, &s.transformer, false)
 	},
+	"UpdateOnce": func(t *testing.T, s *store) {
+		upstream.RunTestUpdateOnce(t.Context(), t, s, "", s.codec)
+	},
+	"WatchDeleteEventObjectHaveLatestRV": func(t *testing.T, s *store) {
+		upstream.RunTestWatchDeleteEventObjectHaveLatestRV(t.Context(), t, s, true, false, nil)
+	},
 	"WatchFromZero": func(t *testing.T, s *store) {
 		upstream.RunTestWatchFromZero(t.Context(), t, s, s.compact)
+	},
+	"WatchMultiKeyTransaction": func(t *testing.T, s *store) {
+		upstream.RunTestWatchMultiKeyTransaction(t.Context(), t, s, s.client.Client)
+	},
+	"WatchResync": func(t *testing.T, s *store) {
+		upstream.RunTestWatchResync(t.Context(), t, s, false, false, s.compact, nil, nil)
+	},
+	"WatchWithoutPrevKV": func(t *testing.T, s *store) {
+		upstream.RunTestWatchDeleteEventObjectHaveLatestRV(t.Context(), t, s, true, true, nil)
+	},
+	"WatchWithoutPrevKVReverseError": func(t *testing.T, s *store) {
+		unparsable := errors.New("the test made this key unparsable")
+		s.reverseKey = func(string) (string, string, error) { return "", "", unparsable }
+		s.open(t, "")
+		upstream.RunTestWatchWithoutPrevKVReverseError(t.Context(), t, s, unparsable)
 	},
 	"WatchWithUnsafeDelete": func(t *testing.T, s *store) {
 		upstream.RunTestWatchWithUnsafeDelete(t.Context(), t, s, corruptObjectError(t))

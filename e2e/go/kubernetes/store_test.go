@@ -37,6 +37,9 @@ type store struct {
 	storage.Interface
 	client      *kubernetes.Client
 	reads       *upstream.KVRecorder
+	writes      *upstream.KubernetesRecorder
+	reverseKey  storage.ReverseKeyFunc
+	compactions int64
 	codec       runtime.Codec
 	transformer replaceableTransformer
 }
@@ -52,11 +55,13 @@ func newStore(t *testing.T) *store {
 	scheme := runtime.NewScheme()
 	require.NoError(t, errors.Join(example.AddToScheme(scheme), examplev1.AddToScheme(scheme)))
 	s := &store{
-		client: client,
-		reads:  upstream.NewKVRecorder(client.KV, nil),
-		codec:  serializer.NewCodecFactory(scheme).LegacyCodec(examplev1.SchemeGroupVersion),
+		client:     client,
+		reads:      upstream.NewKVRecorder(client.KV, nil),
+		writes:     upstream.NewKubernetesRecorder(client.Kubernetes),
+		reverseKey: upstream.PodReverseKeyFunc("/pods", true),
+		codec:      serializer.NewCodecFactory(scheme).LegacyCodec(examplev1.SchemeGroupVersion),
 	}
-	client.KV = s.reads
+	client.KV, client.Kubernetes = s.reads, s.writes
 	s.transformer.current.Store(new(value.Transformer(newPrefixTransformer())))
 	s.open(t, "")
 	return s
@@ -69,7 +74,7 @@ func (s *store) open(t *testing.T, prefix string) {
 	var versioner storage.APIObjectVersioner
 	opened, err := etcd3.New(s.client, compactor, s.codec,
 		new(example.Pod).DeepCopyObject, new(example.PodList).DeepCopyObject,
-		prefix, "/pods/", pods, &s.transformer,
+		s.reverseKey, prefix, "/pods/", pods, &s.transformer,
 		etcd3.NewDefaultLeaseManagerConfig(), etcd3.NewDefaultDecoder(s.codec, versioner), versioner)
 	require.NoError(t, err)
 	t.Cleanup(opened.Close)
@@ -92,11 +97,14 @@ func (s *store) increaseRevision(ctx context.Context, t *testing.T) int64 {
 func (s *store) compact(ctx context.Context, t *testing.T, resourceVersion string) {
 	revision, err := strconv.ParseInt(resourceVersion, 10, 64)
 	require.NoError(t, err)
-	_, _, _, err = etcd3.Compact(ctx, s.client.Client, 0, revision)
+	_, _, _, err = etcd3.Compact(ctx, s.client.Client, s.compactions, revision)
 	require.NoError(t, err)
+	s.compactions++
 	require.Eventually(t, func() bool { return s.CompactRevision() == revision },
 		wait.ForeverTestTimeout, pollInterval, "the store did not notice the compaction")
 }
+
+func (s *store) UnderlyingStorage() storage.Interface { return s.Interface }
 
 func (s *store) UpdateTransformer(modify upstream.TransformerModifier) (undo func()) {
 	current := &s.transformer.current

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("store")
 final class KubernetesStorageIT {
 
-  /// The program calls 58 tests. It repeats 13 of them without `RangeStream`.
-  private static final int TESTS = 58 + 13;
+  /// The program calls 65 tests. It repeats 13 of them without `RangeStream`.
+  private static final int TESTS = 65 + 13;
 
   /// Lines that a good run prints too: Go's progress, and the logs of Kubernetes and etcd's client.
   private static final Pattern NOISE =
@@ -40,7 +40,11 @@ final class KubernetesStorageIT {
       cluster.assertNoCrash();
       String problems = NOISE.matcher(result.output() + result.errors()).replaceAll("");
       assertThat(result.exitCode()).as("%s", problems).isZero();
-      assertThat(problems).doesNotContain("--- SKIP");
+      // Kubernetes defines these three cases only for its watch cache, and skips them on any etcd.
+      assertThat(problems.lines().filter(line -> line.contains("--- SKIP")))
+          .hasSize(3)
+          .allMatch(
+              line -> line.matches(".*/WatchResync/.*sendInitialEvents=true,_RV=beforeResync .*"));
       assertThat(result.output().lines().filter(line -> line.startsWith("    --- PASS")))
           .hasSize(TESTS);
     }
