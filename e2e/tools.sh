@@ -50,16 +50,16 @@ unpack_debian() {
   rm -r "$work"
 }
 
-# Debian's Go is too old for etcd's libraries.
+# Debian's Go is too old. One from 1.21 on downloads the release that go.mod requires.
 get_go() {
-  command -v go >/dev/null || get_conda go 'go-nocgo>=1.26' "the tests with etcd need Go 1.26 or later"
+  command -v go >/dev/null || get_conda go go-nocgo "the tests with etcd need Go 1.27 or later"
 }
 
 # Debian's Node is too old for the console's build.
 get_languages() {
   get_go
-  node -e 'process.exit(+!process.features.require_module)' 2>/dev/null && return
-  get_conda node 'nodejs>=22' "the console's tests need Node 20.19 or later"
+  node -e 'process.exit(+(parseInt(process.versions.node) < 26))' 2>/dev/null && return
+  get_conda node 'nodejs>=26' "the console's tests need Node 26 or later"
   PATH=$tool_cache/node/bin:$PATH
 }
 
@@ -133,7 +133,6 @@ get_node_client() {
   write_tool nodeclient "$root/target/tools/bin/node-with-etcd" "$root/e2e/node/client.js"
 }
 
-# Later versions than 3.35 do not run on Node 20.
 get_azurite() {
   local packages
   get_node_packages azurite "$root/e2e/azurite" \
@@ -165,8 +164,8 @@ get_venv() {
   local python=python3
   venv=$tool_cache/$1-$(sha256sum <"$2" | cut -c1-12)
   [ ! -e "$venv/complete" ] || [ ! -x "$venv/bin/python" ] || return 0
-  if ! python3 -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then
-    get_conda python 'python>=3.11' "$1 needs Python 3.11 or later, with venv,"
+  if ! python3 -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 15))' 2>/dev/null; then
+    get_conda python 'python>=3.15' "$1 needs Python 3.15 or later, with venv,"
     python=$tool_cache/python/bin/python
     [ -x "$python" ] || return
   fi

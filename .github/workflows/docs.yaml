@@ -10,6 +10,7 @@ concurrency: docs
 jobs:
   build:
     runs-on: ubuntu-24.04
+    container: python:3.15-bookworm
     timeout-minutes: 10
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1

@@ -10,6 +10,7 @@ permissions:
 jobs:
   docs:
     runs-on: ubuntu-24.04
+    container: python:3.15-bookworm
     timeout-minutes: 10
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
@@ -32,7 +33,7 @@ jobs:
     runs-on: ubuntu-24.04
     # The tests unpack Debian's packages, and some need root.
     container:
-      image: debian:12
+      image: python:3.15-bookworm
       options: --privileged --init
     env:
       # Java takes the home directory from /etc/passwd. The actions must cache that one.
@@ -40,7 +41,6 @@ jobs:
       KVORUM_SEEDS: all
     timeout-minutes: ${{ matrix.minutes }}
     steps:
-      - run: apt-get update -q && apt-get install -qy --no-install-recommends ca-certificates git python3-venv
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - run: .ci/prepare-container
       - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
@@ -48,7 +48,7 @@ jobs:
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with: {go-version-file: e2e/go/etcd/go.mod, cache-dependency-path: "e2e/go/*/go.sum"}
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: {node-version: "22"}
+        with: {node-version: "26"}
       - run: ./kvorum ${{ matrix.command }}
       - if: failure()
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0

@@ -31,14 +31,13 @@ jobs:
           - {name: few seeds, arguments: "", minutes: 30}
     runs-on: ubuntu-24.04
     container:
-      image: debian:12
+      image: python:3.15-bookworm
       options: --privileged --init
     env:
       # Java takes the home directory from /etc/passwd. The actions must cache that one.
       HOME: /root
     timeout-minutes: ${{ matrix.minutes }}
     steps:
-      - run: apt-get update -q && apt-get install -qy --no-install-recommends ca-certificates git python3-venv
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - run: .ci/prepare-container
       - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
@@ -46,7 +45,7 @@ jobs:
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with: {go-version-file: e2e/go/etcd/go.mod, cache-dependency-path: "e2e/go/*/go.sum"}
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: {node-version: "22"}
+        with: {node-version: "26"}
       - if: matrix.name == 'fuzz'
         uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with: {path: target/fuzz/corpus, key: "corpus-${{ github.run_id }}", restore-keys: corpus-}
