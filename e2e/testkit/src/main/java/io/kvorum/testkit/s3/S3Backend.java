@@ -20,7 +20,7 @@ import java.util.Properties;
 import java.util.Set;
 
 /// s3proxy, which runs as a process of its own. It checks digests, and keeps the buckets as
-/// directories.
+/// directories or in memory.
 final class S3Backend {
 
   static final Duration BOUND = Duration.ofMinutes(3);

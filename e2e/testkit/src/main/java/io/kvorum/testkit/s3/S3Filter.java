@@ -159,6 +159,10 @@ public final class S3Filter {
     if (rejection.isPresent()) {
       return rejected(rejection.get().status(), rejection.get());
     }
+    if (conditionalWrites == ConditionalWrites.IGNORED && call.createsObject()) {
+      // s3proxy would honour the condition, and the header is signed, so it cannot be left out.
+      Files.deleteIfExists(fileOf(call));
+    }
     Answer answer = backend.send(call, body);
     if (locked.contains(call.path())) {
       answer.headers().add("x-amz-object-lock-retain-until-date", "2999-01-01T00:00:00Z");
@@ -185,10 +189,14 @@ public final class S3Filter {
       case IGNORED -> Optional.empty();
       case REJECTED -> rejection(501, "NotImplemented", "A header implies a missing function.");
       case HONOURED ->
-          Files.exists(buckets.resolve(URLDecoder.decode(call.path().substring(1), UTF_8)))
+          Files.exists(fileOf(call))
               ? rejection(412, "PreconditionFailed", "A precondition did not hold.")
               : Optional.empty();
     };
+  }
+
+  private Path fileOf(S3Call call) {
+    return buckets.resolve(URLDecoder.decode(call.path().substring(1), UTF_8));
   }
 
   private static boolean usesNewerChecksums(Headers headers) {

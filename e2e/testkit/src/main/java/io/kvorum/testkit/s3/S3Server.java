@@ -19,8 +19,9 @@ import java.util.concurrent.Executors;
 
 /// A real S3 server, s3proxy, behind an [S3Filter]. It takes path-style requests for any region.
 ///
-/// A bucket is a directory and an object is a file, so a test can damage or delete one by hand. A
-/// start costs some seconds of CPU time: share one server between the tests of a class.
+/// With [Storage#FILES], the default, a bucket is a directory and an object is a file, so a test
+/// can damage or delete one by hand. A start costs some seconds of CPU time: share one server
+/// between the tests of a class.
 ///
 /// ```
 /// try (var s3 = new S3Server(directory)) {
@@ -98,7 +99,7 @@ public final class S3Server implements AutoCloseable {
     ports.add(server);
   }
 
-  /// Creates a bucket unless it exists, and returns its directory.
+  /// Creates a bucket in [Storage#FILES] unless it exists, and returns its directory.
   public Path createBucket(String name) throws IOException {
     return Files.createDirectories(buckets.resolve(name));
   }

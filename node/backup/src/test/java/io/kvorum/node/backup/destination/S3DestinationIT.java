@@ -41,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProviderChain;
 import software.amazon.awssdk.auth.credentials.SystemPropertyCredentialsProvider;
+import software.amazon.awssdk.core.sync.RequestBody;
 
 /// The S3 destination against a real server that has the quirks of different stores.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -230,6 +231,22 @@ final class S3DestinationIT {
     destination.abortUploads("", Duration.ofHours(-1));
     destination.abortUploads("", Duration.ofHours(-1));
     assertThat(calls).extracting(S3Call::method).containsExactly("GET", "DELETE", "GET");
+  }
+
+  /// Without this, [IgnoringConditionsAndFaulty] could not notice a write over an object.
+  @Test
+  void storeThatIgnoresConditions_overwrites() throws IOException {
+    Path object = Files.writeString(objects.resolve("taken"), "old");
+    server.filter().conditionalWrites(ConditionalWrites.IGNORED);
+
+    try (var client = S3Clients.create(options, () -> CREDENTIALS)) {
+      client.putObject(
+          request ->
+              request.bucket("backups").key(bucket.relativize(object).toString()).ifNoneMatch("*"),
+          RequestBody.fromString("new"));
+    }
+
+    assertThat(object).hasContent("new");
   }
 
   @Test
