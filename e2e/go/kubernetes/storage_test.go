@@ -12,15 +12,19 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"path"
 	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apiserver/pkg/apis/example"
 	"k8s.io/apiserver/pkg/features"
 	"k8s.io/apiserver/pkg/storage"
 	"k8s.io/apiserver/pkg/storage/etcd3"
 	support "k8s.io/apiserver/pkg/storage/feature"
 	upstream "k8s.io/apiserver/pkg/storage/testing"
+	"k8s.io/apiserver/pkg/storage/testing/correctness"
 	"k8s.io/apiserver/pkg/util/feature"
 	gates "k8s.io/component-base/featuregate/testing"
 )
@@ -42,6 +46,16 @@ func TestStorage(t *testing.T) {
 	}
 	assert.True(t, support.DefaultFeatureSupportChecker.Supports(storage.RequestWatchProgress),
 		"Kubernetes does not request progress notifications from a member of this version")
+}
+
+// The model has fixed revisions, so this test needs a new member of its own.
+func TestCorrectness(t *testing.T) {
+	s := newStore(t)
+	keyOf := func(object runtime.Object) (string, error) {
+		pod := object.(*example.Pod)
+		return path.Join("/pods", pod.Namespace, pod.Name), nil
+	}
+	correctness.RunTestCorrectness(t.Context(), t, s, "", keyOf, s.compact)
 }
 
 // runBothWays runs a test with and without RangeStream. It checks the calls in a cleanup, because
@@ -164,7 +178,7 @@ var otherTests = map[string]test{
 		upstream.RunTestListPaginationRareObject(t.Context(), t, s, nil)
 	},
 	"OptimisticConcurrency": func(t *testing.T, s *store) {
-		upstream.RunTestOptimisticConcurrency(t.Context(), t, s, false, s.writes)
+		upstream.RunTestOptimisticConcurrency(t.Context(), t, s, false /* watchCacheEnabled */, s.writes)
 	},
 	"ProgressNotify": func(t *testing.T, s *store) {
 		upstream.RunOptionalTestProgressNotify(t.Context(), t, s, s.increaseRevision)
@@ -176,7 +190,7 @@ var otherTests = map[string]test{
 		upstream.RunTestUpdateOnce(t.Context(), t, s, "", s.codec)
 	},
 	"WatchDeleteEventObjectHaveLatestRV": func(t *testing.T, s *store) {
-		upstream.RunTestWatchDeleteEventObjectHaveLatestRV(t.Context(), t, s, true, false, nil)
+		upstream.RunTestWatchDeleteEventObjectHaveLatestRV(t.Context(), t, s, true /* isNamespaceScoped */, false /* watchWithoutPrevKV */, nil)
 	},
 	"WatchFromZero": func(t *testing.T, s *store) {
 		upstream.RunTestWatchFromZero(t.Context(), t, s, s.compact)
@@ -185,10 +199,10 @@ var otherTests = map[string]test{
 		upstream.RunTestWatchMultiKeyTransaction(t.Context(), t, s, s.client.Client)
 	},
 	"WatchResync": func(t *testing.T, s *store) {
-		upstream.RunTestWatchResync(t.Context(), t, s, false, false, s.compact, nil, nil)
+		upstream.RunTestWatchResync(t.Context(), t, s, false /* isCacher */, false /* syncBackground */, s.compact, nil, nil)
 	},
 	"WatchWithoutPrevKV": func(t *testing.T, s *store) {
-		upstream.RunTestWatchDeleteEventObjectHaveLatestRV(t.Context(), t, s, true, true, nil)
+		upstream.RunTestWatchDeleteEventObjectHaveLatestRV(t.Context(), t, s, true /* isNamespaceScoped */, true /* watchWithoutPrevKV */, nil)
 	},
 	"WatchWithoutPrevKVReverseError": func(t *testing.T, s *store) {
 		unparsable := errors.New("the test made this key unparsable")

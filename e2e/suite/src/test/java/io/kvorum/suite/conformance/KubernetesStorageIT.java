@@ -7,6 +7,7 @@ import io.kvorum.suite.members.Product;
 import io.kvorum.testkit.Program;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("store")
 final class KubernetesStorageIT {
 
-  /// The program calls 65 tests. It repeats 13 of them without `RangeStream`.
+  /// `TestStorage` calls 65 tests. It repeats 13 of them without `RangeStream`.
   private static final int TESTS = 65 + 13;
 
   /// Lines that a good run prints too: Go's progress, and the logs of Kubernetes and etcd's client.
@@ -29,24 +30,38 @@ final class KubernetesStorageIT {
 
   @Test
   void everyTest_passes(@TempDir Path directory) {
+    List<String> lines = pass("TestStorage", directory);
+
+    // Kubernetes defines these three cases only for its watch cache, and skips them on any etcd.
+    assertThat(lines)
+        .filteredOn(line -> line.contains("--- SKIP"))
+        .hasSize(3)
+        .allMatch(
+            line -> line.matches(".*/WatchResync/.*sendInitialEvents=true,_RV=beforeResync .*"));
+    assertThat(lines).filteredOn(line -> line.startsWith("    --- PASS")).hasSize(TESTS);
+  }
+
+  @Test
+  void writesReadsAndWatches_matchKubernetesModel(@TempDir Path directory) {
+    assertThat(pass("TestCorrectness", directory))
+        .anyMatch(line -> line.startsWith("--- PASS: TestCorrectness"))
+        .noneMatch(line -> line.contains("--- SKIP"));
+  }
+
+  /// Runs one Go test on a new member, and returns its output. The test must pass.
+  private static List<String> pass(String test, Path directory) {
     try (var cluster = new MemberCluster(Product.KVORUM, directory, 1)) {
       cluster.start("--watch-progress-notify-interval=1s");
       // Go's timeout is the shorter one, because it names the test that hangs.
       Program.Result result =
           Program.command("kubernetes-storage-tests", "-test.v", "-test.timeout=5m")
-              .with("-test.parallel=8", "-endpoint=" + cluster.endpoints())
+              .with("-test.run=" + test, "-test.parallel=8", "-endpoint=" + cluster.endpoints())
               .run(Duration.ofMinutes(6));
 
       cluster.assertNoCrash();
       String problems = NOISE.matcher(result.output() + result.errors()).replaceAll("");
       assertThat(result.exitCode()).as("%s", problems).isZero();
-      // Kubernetes defines these three cases only for its watch cache, and skips them on any etcd.
-      assertThat(problems.lines().filter(line -> line.contains("--- SKIP")))
-          .hasSize(3)
-          .allMatch(
-              line -> line.matches(".*/WatchResync/.*sendInitialEvents=true,_RV=beforeResync .*"));
-      assertThat(result.output().lines().filter(line -> line.startsWith("    --- PASS")))
-          .hasSize(TESTS);
+      return result.output().lines().toList();
     }
   }
 }
