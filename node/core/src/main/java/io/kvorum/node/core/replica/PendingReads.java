@@ -2,6 +2,7 @@ package io.kvorum.node.core.replica;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -77,7 +78,7 @@ final class PendingReads {
       confirmed.removeFirst().batches.forEach(batch -> callers.addAll(batch.callers));
     }
     readers -= callers.size();
-    return List.copyOf(callers);
+    return Collections.unmodifiableList(callers);
   }
 
   /// Removes and returns the readers whose deadline has passed.
@@ -102,6 +103,6 @@ final class PendingReads {
     confirmed.forEach(done -> sweep.accept(done.batches));
     waiting.removeIf(batch -> batch.callers.isEmpty());
     readers -= callers.size();
-    return List.copyOf(callers);
+    return Collections.unmodifiableList(callers);
   }
 }
