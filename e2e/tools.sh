@@ -3,7 +3,7 @@
 
 tool_cache=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/kvorum/tools
 # Debian has dnsmasq in /usr/sbin, which is not on every PATH.
-export PATH=$PATH:/usr/sbin:$tool_cache/debian/usr/bin:$tool_cache/debian/usr/sbin:$tool_cache/debian/bin:$tool_cache/debian/sbin:$tool_cache/go/bin
+export PATH=$PATH:/usr/sbin:$tool_cache/debian/usr/bin:$tool_cache/debian/usr/sbin:$tool_cache/debian/bin:$tool_cache/debian/sbin
 
 # Programs as command:Debian package.
 debian_tools=(etcdctl:etcd-client etcd:etcd-server curl:curl openssl:openssl dnsmasq:dnsmasq-base ps:procps setpriv:util-linux
@@ -52,15 +52,21 @@ unpack_debian() {
 
 # Debian's Go is too old. One from 1.21 on downloads the release that go.mod requires.
 get_go() {
-  command -v go >/dev/null || get_conda go go-nocgo "the tests with etcd need Go 1.27 or later"
+  [[ $(go env GOVERSION 2>/dev/null) =~ ^go1\.([0-9]+) ]] && ((BASH_REMATCH[1] >= 21)) && return
+  get_conda go go-nocgo 1.21 'the tests with etcd need Go 1.27 or later'
+  PATH=$conda_bin:$PATH
 }
 
 # Debian's Node is too old for the console's build.
 get_languages() {
   get_go
-  node -e 'process.exit(+(parseInt(process.versions.node) < 26))' 2>/dev/null && return
-  get_conda node 'nodejs>=26' "the console's tests need Node 26 or later"
-  PATH=$tool_cache/node/bin:$PATH
+  has_node && return
+  get_conda node nodejs 26 'the tests of the console and of Azure need Node 26 or later'
+  PATH=$conda_bin:$PATH
+}
+
+has_node() {
+  node -e 'process.exit(+(parseInt(process.versions.node) < 26))' 2>/dev/null
 }
 
 # All Go modules have the same flags, so that they share Go's build cache.
@@ -135,7 +141,7 @@ get_node_client() {
 
 get_azurite() {
   local packages
-  get_node_packages azurite "$root/e2e/azurite" \
+  has_node && get_node_packages azurite "$root/e2e/azurite" \
     && write_tool azurite-blob "$(command -v node)" "$packages/node_modules/.bin/azurite-blob"
 }
 
@@ -165,8 +171,8 @@ get_venv() {
   venv=$tool_cache/$1-$(sha256sum <"$2" | cut -c1-12)
   [ ! -e "$venv/complete" ] || [ ! -x "$venv/bin/python" ] || return 0
   if ! python3 -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 15))' 2>/dev/null; then
-    get_conda python 'python>=3.15' "$1 needs Python 3.15 or later, with venv,"
-    python=$tool_cache/python/bin/python
+    get_conda python python 3.15 "$1 needs Python 3.15 or later, with venv,"
+    python=$conda_bin/python
     [ -x "$python" ] || return
   fi
   printf 'kvorum: installing %s into %s\n' "$1" "$tool_cache" >&2
@@ -175,13 +181,14 @@ get_venv() {
     && touch "$venv/complete"
 }
 
-# get_conda DIRECTORY PACKAGE ADVICE
+# get_conda PROGRAM PACKAGE VERSION ADVICE: sets conda_bin to the directory for the program in that version or a later one.
 get_conda() {
   local conda
-  [ ! -x "$tool_cache/$1/bin/$1" ] || return 0
+  conda_bin=$tool_cache/$1-$3/bin
+  [ ! -x "$conda_bin/$1" ] || return 0
   if conda=$(command -v micromamba || command -v mamba || command -v conda); then
     printf "kvorum: unpacking conda-forge's %s into %s\n" "$2" "$tool_cache" >&2
-    CONDA_PKGS_DIRS=$tool_cache/conda "$conda" create -qy -p "$tool_cache/$1" --override-channels -c conda-forge "$2" >&2 && return
+    CONDA_PKGS_DIRS=$tool_cache/conda "$conda" create -qy -p "${conda_bin%/bin}" --override-channels -c conda-forge "$2>=$3" >&2 && return
   fi
-  printf 'kvorum: %s on the PATH\n' "$3" >&2
+  printf 'kvorum: %s on the PATH\n' "$4" >&2
 }

@@ -58,8 +58,8 @@ sim_flags=(-XX:+UseSerialGC)
 bench_flags=(-XX:+UseSerialGC)
 images_flags=(-XX:+UseSerialGC)
 launcher_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1)
-# Silences warnings and colour codes from Maven's own libraries. .mvn/jvm.config has the flags that every JDK knows.
-maven_flags=(--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED -Djansi.noreset=true)
+# Silences warnings from Maven's own libraries. .mvn/jvm.config has the flags that every JDK knows.
+maven_flags=(--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED)
 
 # java_arguments DIRECTORY PROGRAM [JVM FLAG...]: sets `arguments` to the JVM's arguments for a program.
 #

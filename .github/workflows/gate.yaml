@@ -31,7 +31,7 @@ jobs:
           - {command: test --integration kubernetes, minutes: 90}
           - {command: test --integration packaging, minutes: 60}
     runs-on: ubuntu-24.04
-    # The tests unpack Debian's packages, and some need root.
+    # This is Debian 12 with Python and Git. The tests unpack Debian's packages, and some need root.
     container:
       image: python:3.15-bookworm
       options: --privileged --init

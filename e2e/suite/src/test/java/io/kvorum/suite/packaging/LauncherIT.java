@@ -60,6 +60,7 @@ final class LauncherIT {
         chmod +x bin/mvn
         """;
 
+    // The launcher turns to the wrapper, whose download has the wrong checksum here.
     assertThat(shell(maven.formatted("3.9.16") + BUILD).errors()).contains("cannot download Maven");
     assertThat(shell(maven.formatted("3.10.0") + BUILD).exitCode()).isZero();
     assertThat(directory.resolve("arguments")).content().contains("-am package");
