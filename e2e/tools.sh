@@ -50,18 +50,23 @@ unpack_debian() {
   rm -r "$work"
 }
 
-# Debian's Go is too old. One from 1.21 on downloads the release that go.mod requires.
+# Debian's Go is too old.
 get_go() {
-  [[ $(go env GOVERSION 2>/dev/null) =~ ^go1\.([0-9]+) ]] && ((BASH_REMATCH[1] >= 21)) && return
-  get_conda go go-nocgo 1.21 'the tests with etcd need Go 1.27 or later'
+  has_go && return
+  get_conda go go-nocgo 1.27 'the tests with etcd need Go 1.27 or later'
   PATH=$conda_bin:$PATH
+}
+
+# Go itself says whether it is new enough for go.mod, because an older one may download the release that is required.
+has_go() {
+  go list -C "$root/e2e/go/etcd" -m >/dev/null 2>&1
 }
 
 # Debian's Node is too old for the console's build.
 get_languages() {
   get_go
   has_node && return
-  get_conda node nodejs 26 'the tests of the console and of Azure need Node 26 or later'
+  get_conda node nodejs 26 'the tests of the console, of Azure and of the Node client need Node 26 or later'
   PATH=$conda_bin:$PATH
 }
 
@@ -78,7 +83,7 @@ build_go_programs() {
   local bin=$root/target/tools/bin
   mkdir -p "$bin"
   link_old_etcd "$bin"
-  command -v go >/dev/null || return 0
+  has_go || return 0
   build_etcd || return
   write_tool go-run-with-etcd env CGO_ENABLED=0 "$(command -v go)" run -C "$root/e2e/go/etcd" "${go_flags[@]}"
   # Most of what Kubernetes' store imports never runs, so optimizing it would only take time.
@@ -134,7 +139,7 @@ get_python_clients() {
 
 get_node_client() {
   local packages
-  get_node_packages node-client "$root/e2e/node" || return
+  has_node && get_node_packages node-client "$root/e2e/node" || return
   write_tool node-with-etcd env "NODE_PATH=$packages/node_modules" "$(command -v node)"
   write_tool nodeclient "$root/target/tools/bin/node-with-etcd" "$root/e2e/node/client.js"
 }

@@ -1,6 +1,6 @@
 // Package kubernetes runs the tests that Kubernetes exports for its stores on the member at
 // -endpoint. The member must be new, and must send progress notifications every few seconds.
-// KubernetesStorageIT starts both.
+// So choose one test with -test.run. KubernetesStorageIT starts a member for each.
 //
 // The benchmarks are not called. Nor are these tests, which check the bookmarks of the API server's
 // watch cache:
