@@ -1,7 +1,13 @@
 // Runs the suite's commands on clients of etcd3. ClientLibrary.java and LibraryProcess.java define the protocol.
 const { readFileSync } = require('node:fs');
 const { createInterface } = require('node:readline');
+const tls = require('node:tls');
 const { Etcd3 } = require('etcd3');
+
+// gRPC gives the endpoint's IP address as the server name, which Node rejects. The library's login ignores the option that
+// would set another name. Without a name, Node checks the certificate against the address.
+const connectTls = tls.connect;
+tls.connect = (options, ...rest) => connectTls({ ...options, servername: undefined }, ...rest);
 
 class Client {
   constructor(id) {
