@@ -3,7 +3,6 @@ package io.kvorum.suite.members;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Maps;
-// docs
 import com.google.common.collect.Sets;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.ProjectRoot;
@@ -25,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// etcd and Kvorum live through the same [MetricsScenario]. After each step, every metric that the
-/// call the same must be in its stated relation to etcd's.
+/// docs call the same must be in its stated relation to etcd's.
 @Tag("store")
 final class MetricValuesIT {
   private static final Duration BOUND = Duration.ofSeconds(30);

@@ -76,12 +76,14 @@ final class MetricsScenario implements AutoCloseable {
           new Step("removal", true, MetricsScenario::removeLearner),
           new Step("lost quorum", false, MetricsScenario::loseQuorum));
 
+  private final Product product;
   private final MemberCluster cluster;
   private final Path directory;
   private final Map<String, String> ids = new TreeMap<>();
   private final List<Program> clients = new ArrayList<>();
 
   MetricsScenario(Product product, Path directory) {
+    this.product = product;
     this.cluster = MemberCluster.plain(product, directory, 3, false);
     this.directory = directory;
   }
@@ -255,6 +257,14 @@ final class MetricsScenario implements AutoCloseable {
           .results()
           .forEach(sample ->
               samples.put(sample.group(1) + " " + member.name(), Double.valueOf(sample.group(2))));
+    }
+    if (product == Product.ETCD) {
+      // etcd does not count down a peer that it stops, for a snapshot or a removal. So an active
+      // peer counts only once, and only while it is known.
+      samples.replaceAll((series, value) -> {
+        String known = series.replace("etcd_network_active_peers{", "etcd_network_known_peers{");
+        return Math.min(value, samples.getOrDefault(known, 0.0));
+      });
     }
     return samples;
   }
