@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -23,6 +24,8 @@ public final class Loopback {
   private static final int CLAIM_HOST = 254;
 
   private static final int CLAIM_PORT = 9_254;
+
+  private static final Duration CLOSE_BOUND = Duration.ofSeconds(30);
 
   /// Held open until the process ends.
   private static final List<ServerSocket> claims = new ArrayList<>();
@@ -45,6 +48,13 @@ public final class Loopback {
         return address;
       }
     }
+  }
+
+  /// Waits until the port of a stopped server refuses connections, and another server can have it.
+  /// The JDK closes a listener only at its selector's next turn, which may come after the server
+  /// has terminated.
+  public static void awaitFree(String address, int port) {
+    Await.until("%s:%d is free".formatted(address, port), CLOSE_BOUND, () -> isFree(address, port));
   }
 
   private static void claimNet() {

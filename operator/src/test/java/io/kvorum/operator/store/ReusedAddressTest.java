@@ -67,14 +67,8 @@ final class ReusedAddressTest {
       Await.until("the member answers", BOUND, () -> addLearner(stores).isEmpty());
       servers.getFirst().shutdownNow().awaitTermination();
       received.clear();
-      // The JDK closes a listener only at its selector's next turn, which may come after that.
-      Await.until(
-          "the next server has the address",
-          BOUND,
-          () -> {
-            start(cluster, member, host);
-            return true;
-          });
+      Loopback.awaitFree(address, PORT);
+      start(cluster, member, host);
 
       Await.until(
           "the operator meets the new server",

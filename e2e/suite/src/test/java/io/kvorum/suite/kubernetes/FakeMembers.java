@@ -28,7 +28,6 @@ import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.StatusResponse;
 import io.kvorum.node.proto.tenancy.AccountsResponse;
 import io.kvorum.node.proto.tenancy.TenancyGrpc;
-import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Loopback;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -36,7 +35,6 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -88,16 +86,10 @@ final class FakeMembers implements ResourceEventHandler<Pod>, AutoCloseable {
   /// From now on the member's port neither answers nor refuses.
   void silence(String pod) throws IOException, InterruptedException {
     Server server = Objects.requireNonNull(servers.remove(pod));
-    SocketAddress address = server.getListenSockets().getFirst();
+    var address = (InetSocketAddress) server.getListenSockets().getFirst();
     server.shutdownNow().awaitTermination();
-    silentPorts.add(new ServerSocket());
-    Await.until(
-        "the port is free",
-        Kubernetes.COMMAND_BOUND,
-        () -> {
-          silentPorts.getLast().bind(address, 1);
-          return true;
-        });
+    Loopback.awaitFree(address.getHostString(), address.getPort());
+    silentPorts.add(new ServerSocket(address.getPort(), 1, address.getAddress()));
   }
 
   @Override

@@ -47,6 +47,9 @@ public final class EndpointClient implements AutoCloseable {
 
   /// Makes one unary call, and dials again if the connection has failed. The timeout includes the
   /// login.
+  ///
+  /// gRPC fails its calls just before it marks the connection as failed. So a call right after a
+  /// failed one may get the same error without dialing.
   public <Q, R> R call(MethodDescriptor<Q, R> method, Q request, Duration timeout)
       throws CallFailure {
     connection.forgetFailure();

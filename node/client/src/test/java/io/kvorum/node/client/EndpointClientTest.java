@@ -3,6 +3,8 @@ package io.kvorum.node.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.grpc.ConnectivityState;
+import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
@@ -12,6 +14,8 @@ import io.kvorum.node.proto.etcd.AuthUserListRequest;
 import io.kvorum.node.proto.etcd.AuthUserListResponse;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;
 import io.kvorum.node.proto.etcd.AuthenticateResponse;
+import io.kvorum.testkit.Await;
+import io.kvorum.testkit.Loopback;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslProvider;
@@ -24,6 +28,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -31,6 +37,7 @@ import org.junit.jupiter.api.Test;
 /// The client against a server that gives scripted answers.
 final class EndpointClientTest {
 
+  private static final Duration BOUND = Duration.ofMinutes(1);
   private static final ChannelFactory CHANNELS =
       new ChannelFactory("test-io", ChannelFactory.Timeouts.DEFAULT);
   private static final Status NO_LEADER =
@@ -110,8 +117,28 @@ final class EndpointClientTest {
 
   @Test
   void closedPort_isNotListening() throws InterruptedException {
-    stop();
+    closePort();
     assertThat(failure(null).type()).isEqualTo(ErrorType.NOT_LISTENING);
+  }
+
+  /// By itself, gRPC stays in the failed state until one of its attempts succeeds.
+  @Test
+  void callAfterAFailedConnection_dialsAgain() throws InterruptedException {
+    closePort();
+    ManagedChannel channel = CHANNELS.connect(endpoint, null, "");
+    try (var client = new EndpointClient("source", endpoint, () -> channel)) {
+      assertThrows(CallFailure.class, () -> call(client));
+      Await.until(
+          "the channel has failed",
+          BOUND,
+          () -> channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE);
+      var forgotten = new CountDownLatch(1);
+      channel.notifyWhenStateChanged(ConnectivityState.TRANSIENT_FAILURE, forgotten::countDown);
+
+      assertThrows(CallFailure.class, () -> call(client));
+
+      assertThat(forgotten.await(BOUND.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    }
   }
 
   @Test
@@ -129,6 +156,11 @@ final class EndpointClientTest {
     assertThat(failure(tls.context(SslProvider.JDK)).type()).isEqualTo(ErrorType.TLS_FAILED);
   }
 
+  private void closePort() throws InterruptedException {
+    stop();
+    Loopback.awaitFree(endpoint.host(), endpoint.port());
+  }
+
   private CallFailure failure(@Nullable SslContext tls) {
     try (EndpointClient client = client(tls)) {
       return assertThrows(CallFailure.class, () -> call(client));
@@ -142,10 +174,7 @@ final class EndpointClientTest {
 
   private static void call(EndpointClient client) throws CallFailure {
     var _ =
-        client.call(
-            AuthGrpc.getUserListMethod(),
-            AuthUserListRequest.getDefaultInstance(),
-            Duration.ofMinutes(1));
+        client.call(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance(), BOUND);
   }
 
   private <R> void answer(String name, StreamObserver<R> caller, R response) {

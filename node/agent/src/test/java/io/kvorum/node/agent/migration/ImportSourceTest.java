@@ -34,6 +34,7 @@ import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.StatusResponse;
 import io.kvorum.node.standby.StoreFailure;
 import io.kvorum.testkit.Await;
+import io.kvorum.testkit.Loopback;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -116,7 +117,7 @@ final class ImportSourceTest {
     try (SourceConnection connection = connect(source(String.join(",", urls)))) {
       Await.until("all have answered", BOUND, () -> databaseBytes(connection) == 30);
     }
-    servers.get(1).shutdownNow().awaitTermination();
+    stopMember(servers.get(1));
     try (SourceConnection connection = connect(source(String.join(",", urls)))) {
       assertThat(databaseBytes(connection)).isZero();
     }
@@ -164,7 +165,7 @@ final class ImportSourceTest {
       var _ = addMember();
       var _ = connection.facts();
     }
-    servers.getFirst().shutdownNow().awaitTermination();
+    stopMember(servers.getFirst());
     Await.until("it reaches the new member", BOUND, () -> connects(source));
   }
 
@@ -177,7 +178,7 @@ final class ImportSourceTest {
 
     assertThat(failure(source)).isEqualTo(StoreFailure.Kind.UNAVAILABLE);
 
-    servers.getFirst().shutdownNow().awaitTermination();
+    stopMember(servers.getFirst());
     Await.until("it has stopped", BOUND, () -> failure(source) == StoreFailure.Kind.STOPPED);
 
     // No TCP connection has a route to a multicast address.
@@ -198,7 +199,7 @@ final class ImportSourceTest {
     source.learn(voters);
     source.lookUp(voters);
 
-    servers.getFirst().shutdownNow().awaitTermination();
+    stopMember(servers.getFirst());
 
     assertThat(failure(source)).isEqualTo(StoreFailure.Kind.UNAVAILABLE);
   }
@@ -223,7 +224,7 @@ final class ImportSourceTest {
             "hidden",
             "https://hidden.invalid:1");
     for (Server server : servers) {
-      server.shutdownNow().awaitTermination();
+      stopMember(server);
     }
     members.set(
         1, Member.newBuilder().setID(2).addClientURLs(urls.getOrDefault(advertised, "")).build());
@@ -248,13 +249,20 @@ final class ImportSourceTest {
     status = ofCluster(1);
     try (SourceConnection connection = connect(source(addMember()))) {
       int port = servers.getFirst().getPort();
-      servers.getFirst().shutdownNow().awaitTermination();
+      stopMember(servers.getFirst());
       assertThrows(StoreFailure.class, connection::facts);
       status = ofCluster(2);
       var _ = addMember(port);
       calls.clear();
 
-      assertThrows(StoreFailure.class, () -> connection.setFence(7, true));
+      // An attempt may still get the error of the connection that was refused above.
+      Await.until(
+          "the agent meets the stranger",
+          BOUND,
+          () -> {
+            var failure = assertThrows(StoreFailure.class, () -> connection.setFence(7, true));
+            return failure.toString().contains("a different member answers");
+          });
 
       assertThat(calls).containsOnly("etcdserverpb.Cluster/MemberList");
     }
@@ -341,6 +349,12 @@ final class ImportSourceTest {
     String url = "http://127.0.0.1:" + servers.getLast().getPort();
     members.add(Member.newBuilder().setID(servers.size()).addClientURLs(url).build());
     return url;
+  }
+
+  private static void stopMember(Server server) throws InterruptedException {
+    int port = server.getPort();
+    server.shutdownNow().awaitTermination();
+    Loopback.awaitFree("127.0.0.1", port);
   }
 
   private Stream<ServerMethodDefinition<?, ?>> methods(StatusResponse own) {
