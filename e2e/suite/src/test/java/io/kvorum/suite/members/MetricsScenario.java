@@ -259,8 +259,8 @@ final class MetricsScenario implements AutoCloseable {
               samples.put(sample.group(1) + " " + member.name(), Double.valueOf(sample.group(2))));
     }
     if (product == Product.ETCD) {
-      // etcd does not count down a peer that it stops, for a snapshot or a removal. So an active
-      // peer counts only once, and only while it is known.
+      // etcd does not count down a peer that it stops, for a snapshot or a removal. So we cap the
+      // count: 1 for a known peer, and 0 for a removed one. Other series do not change.
       samples.replaceAll((series, value) -> {
         String known = series.replace("etcd_network_active_peers{", "etcd_network_known_peers{");
         return Math.min(value, samples.getOrDefault(known, 0.0));
