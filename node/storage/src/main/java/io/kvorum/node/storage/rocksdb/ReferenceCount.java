@@ -34,6 +34,12 @@ final class ReferenceCount {
     }
   }
 
+  /// Lets an active user that waits give up once the store is closing.
+  void checkNotEnded() {
+    enter();
+    leave();
+  }
+
   void leave() {
     if (count.decrementAndGet() == ENDED) {
       lock.lock();

@@ -67,6 +67,10 @@ final class RocksOptions implements AutoCloseable {
   /// the log's sync never queues behind a whole file, and a faster disk still compacts faster.
   private static final long IO_BYTES = 512 << 10;
 
+  /// The rate at which a slowdown begins. It is twice RocksDB's default, because a batch that is
+  /// held back counts twice: as an attempt, and when it is written.
+  private static final long SLOWED_BYTES_PER_SECOND = 32 << 20;
+
   private static final long FILE_BYTES = 32 << 20;
 
   /// A file of keys may be nearly all index, and that must fit in the cache.
@@ -115,6 +119,7 @@ final class RocksOptions implements AutoCloseable {
             .setDbWriteBufferSize(settings.unflushedBytes())
             .setAvoidFlushDuringShutdown(true)
             .setMaxBackgroundJobs(BACKGROUND_JOBS)
+            .setDelayedWriteRate(SLOWED_BYTES_PER_SECOND)
             .setBytesPerSync(IO_BYTES)
             .setStrictBytesPerSync(true)
             .setWritableFileMaxBufferSize(IO_BYTES)

@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractEventListener;
@@ -70,6 +72,9 @@ public final class RocksStore implements KvStore {
   /// A flush is compacted with the first level, which is no larger than this.
   private static final long MAX_COMPACTED_BYTES = 256 << 20;
 
+  /// How often a write that is held back asks whether it may go on.
+  private static final long HELD_POLL_NANOS = 2_000_000;
+
   private static final ThreadLocal<AtomicLong> COUNTED_SKIPS =
       ThreadLocal.withInitial(AtomicLong::new);
 
@@ -86,9 +91,13 @@ public final class RocksStore implements KvStore {
   private final int[] familyIds;
   private final ReferenceCount users = new ReferenceCount();
   private final Events events;
-  private final WriteOptions writeOptions = new WriteOptions().setDisableWAL(true);
+  private final AtomicInteger heldWrites = new AtomicInteger();
+
+  /// No write may wait inside RocksDB. It would keep its place in the queue of writers. If a flush
+  /// then failed, the recovery would wait behind the write, and the write for the recovery.
   private final WriteOptions withoutStall =
       new WriteOptions().setDisableWAL(true).setNoSlowdown(true);
+
   private final ReadOptions persisted = new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER);
   private final RocksReader latest;
   private final DeadHistory deadHistory = new DeadHistory(this);
@@ -161,7 +170,7 @@ public final class RocksStore implements KvStore {
   private void checkFormat(Path directory) throws RocksDBException {
     byte[] found = db.get(FORMAT_KEY);
     if (found == null) {
-      db.put(writeOptions, FORMAT_KEY, new byte[] {FORMAT});
+      db.put(withoutStall, FORMAT_KEY, new byte[] {FORMAT});
       flush();
     } else if (found.length != 1 || found[0] != FORMAT) {
       close();
@@ -204,7 +213,7 @@ public final class RocksStore implements KvStore {
   public void write(Batch batch) {
     users.enter();
     try {
-      awaitingRoom(() -> write(batch, writeOptions));
+      awaitingRoom(() -> writeInTurn(batch));
     } catch (RocksDBException e) {
       throw failed("write a batch", e);
     } finally {
@@ -212,15 +221,55 @@ public final class RocksStore implements KvStore {
     }
   }
 
-  private void write(Batch batch, WriteOptions how) throws RocksDBException {
-    events.written(((RocksBatch) batch).writeTo(this, how));
+  private void writeInTurn(Batch batch) throws RocksDBException {
+    while (!maybeWrite(batch)) {
+      awaitTurn();
+    }
+  }
+
+  /// Returns false if RocksDB holds writes back until a flush or a compaction has caught up.
+  private boolean maybeWrite(Batch batch) throws RocksDBException {
+    try {
+      events.written(((RocksBatch) batch).writeTo(this, withoutStall));
+      return true;
+    } catch (RocksDBException e) {
+      if (isIncomplete(e)) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  /// It asks with empty writes, because each attempt counts against the rate of a slowdown.
+  private void awaitTurn() throws RocksDBException {
+    heldWrites.incrementAndGet();
+    try {
+      do {
+        users.checkNotEnded();
+        LockSupport.parkNanos(HELD_POLL_NANOS);
+      } while (!takesWrites());
+    } finally {
+      heldWrites.decrementAndGet();
+    }
+  }
+
+  /// Whether a write waits for a flush or a compaction.
+  public boolean holdsWrites() {
+    return heldWrites.get() > 0;
+  }
+
+  /// The size of all batches since the store was opened.
+  public long writtenBytes() {
+    return events.written.get();
   }
 
   @Override
   public void writeAtOnce(Batch batch) {
     users.enter();
     try {
-      write(batch, withoutStall);
+      if (!maybeWrite(batch)) {
+        throw new WouldWaitException();
+      }
     } catch (RocksDBException e) {
       // Nothing is written, so a thread that may wait can try again. It reports a failure.
       throw new WouldWaitException();
@@ -306,10 +355,12 @@ public final class RocksStore implements KvStore {
 
   private void flush(boolean wait) {
     users.enter();
-    try (var how = new FlushOptions().setWaitForFlush(wait).setAllowWriteStall(false)) {
+    // To avoid a stall, RocksDB lets the caller wait for compactions, which may have no room. So a
+    // flush that is needed accepts the stall, and any other is left out.
+    try (var how = new FlushOptions().setWaitForFlush(wait).setAllowWriteStall(wait)) {
       if (wait) {
         awaitingRoom(() -> flush(how));
-      } else {
+      } else if (!lagsInCompactions()) {
         flush(how);
       }
     } catch (RocksDBException e) {
@@ -320,6 +371,17 @@ public final class RocksStore implements KvStore {
     } finally {
       users.leave();
     }
+  }
+
+  /// Whether the running flush and one more would make RocksDB slow writes down.
+  private boolean lagsInCompactions() throws RocksDBException {
+    int limit = options.families.getFirst().getOptions().level0SlowdownWritesTrigger();
+    for (ColumnFamilyHandle family : families) {
+      if (Integer.parseInt(db.getProperty(family, "rocksdb.num-files-at-level0")) + 2 >= limit) {
+        return true;
+      }
+    }
+    return false;
   }
 
   void flush(FlushOptions how) throws RocksDBException {
@@ -333,12 +395,19 @@ public final class RocksStore implements KvStore {
   /// A stopped RocksDB still queues such a request, and takes a second to drop it. It recovers only
   /// when the queue is empty, so repeated requests would keep it stopped on a disk that has room.
   private void checkNotStopped() throws RocksDBException {
+    var _ = takesWrites();
+  }
+
+  /// Returns false while RocksDB holds writes back. Throws if it has stopped them for an error.
+  private boolean takesWrites() throws RocksDBException {
     try (var nothing = new WriteBatch()) {
       db.write(withoutStall, nothing);
+      return true;
     } catch (RocksDBException e) {
-      if (!isIncomplete(e)) {
-        throw e;
+      if (isIncomplete(e)) {
+        return false;
       }
+      throw e;
     }
   }
 
@@ -502,7 +571,6 @@ public final class RocksStore implements KvStore {
     latest.close();
     families.forEach(ColumnFamilyHandle::close);
     db.close();
-    writeOptions.close();
     withoutStall.close();
     persisted.close();
     deadHistory.close();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.testkit.Await;
+import io.kvorum.testkit.Pacing;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,6 +14,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +27,7 @@ import org.rocksdb.Status;
 /// A store that finds no room for a flush or a compaction.
 final class FullDiskTest {
   private static final byte[] KEY = {1};
+  private static final Duration BOUND = Duration.ofSeconds(30);
 
   /// Everything that asks RocksDB for a flush.
   enum Work {
@@ -76,6 +81,98 @@ final class FullDiskTest {
       store.defragment();
     } finally {
       store.close();
+    }
+  }
+
+  @Test
+  void flushThatFailsWhileAWriteAndOtherWorkWaitForIt_letsThemAllEnd() throws IOException {
+    var mayFlush = new AtomicReference<>(CompletableFuture.<Void>completedFuture(null));
+    var waitedForRoom = new AtomicBoolean();
+    var settings =
+        new StoreSettings(
+            4 << 20,
+            1 << 20,
+            100,
+            _ -> mayFlush.get().join(),
+            () -> {
+              waitedForRoom.set(true);
+              Pacing.pause(Duration.ofMillis(50));
+              return true;
+            });
+    RocksStore store = RocksStore.open(directory.resolve("db"), settings, _ -> {});
+    try {
+      mayFlush.set(new CompletableFuture<>());
+      var calls = new ArrayList<>(List.of(inBackground(() -> put(store, 50))));
+      Await.until("writes are stopped", BOUND, () -> isSet(store, "rocksdb.is-write-stopped"));
+      for (Work work : Work.values()) {
+        calls.add(inBackground(() -> attempt(store, work)));
+      }
+      failNextFlush();
+      mayFlush.get().complete(null);
+
+      assertThat(calls).allSatisfy(call -> assertThat(call).succeedsWithin(BOUND));
+      assertThat(waitedForRoom).isTrue();
+    } finally {
+      store.close();
+    }
+  }
+
+  @Test
+  void compactionsWithoutRoom_holdUpNoFlush_andWritesOnlyUntilThereIsRoom() {
+    RocksStore store = RocksStore.open(directory, RocksFixture.SMALL, _ -> {});
+    try {
+      assertThat(inBackground(() -> flushUntilWritesStop(store))).succeedsWithin(BOUND);
+      CompletableFuture<Void> write = inBackground(() -> put(store));
+      Await.until("the write is held back", BOUND, store::holdsWrites);
+
+      store.limitCompactions(1 << 30, 0);
+
+      assertThat(write).succeedsWithin(BOUND);
+      assertThat(store.holdsWrites()).isFalse();
+    } finally {
+      store.close();
+    }
+  }
+
+  @Test
+  void close_endsAWriteThatIsHeldBack() {
+    RocksStore store = RocksStore.open(directory, RocksFixture.SMALL, _ -> {});
+    flushUntilWritesStop(store);
+    CompletableFuture<Void> write = inBackground(() -> put(store));
+    Await.until("the write is held back", BOUND, store::holdsWrites);
+
+    store.close();
+
+    assertThat(write).failsWithin(BOUND).withThrowableThat().withMessageContaining("is closed");
+  }
+
+  /// On the way, RocksDB slows the writes down.
+  private static void flushUntilWritesStop(RocksStore store) {
+    store.limitCompactions(0, 0);
+    while (!isSet(store, "rocksdb.is-write-stopped")) {
+      KvStore.Batch batch = store.newBatch();
+      batch.put(Space.LIVE, KEY, KEY);
+      store.write(batch);
+      store.requestFlush();
+      store.flush();
+    }
+  }
+
+  private static boolean isSet(RocksStore store, String property) {
+    try {
+      return store.db().getLongProperty(property) > 0;
+    } catch (RocksDBException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  private static CompletableFuture<Void> inBackground(Runnable call) {
+    return CompletableFuture.runAsync(call, Thread.ofPlatform().daemon()::start);
+  }
+
+  private static void put(RocksStore store, int times) {
+    for (int i = 0; i < times; i++) {
+      put(store);
     }
   }
 
