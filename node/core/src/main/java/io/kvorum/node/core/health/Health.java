@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +59,9 @@ public final class Health {
 
   /// The other voters.
   private final Map<MemberId, Link> links = new TreeMap<>();
+
+  /// When this member sent its last reports.
+  private final TreeSet<Long> reportedMillis = new TreeSet<>();
 
   private Readings readings = new Readings(0, 0, 0, 0, false);
   private MemberId leader = MemberId.NONE;
@@ -187,12 +191,26 @@ public final class Health {
   /// Whether the leader says that this member's reports do not arrive. If it says nothing, all
   /// other peers must.
   private boolean isUnheard() {
-    Predicate<Report> hears = peer -> peer.echo().heldMillis() <= periodMillis + periodMillis / 4;
+    Predicate<Report> hears = peer -> !hasMissedReport(peer.echo());
     Link link = links.get(leader);
     Report leaders = link == null ? null : link.reportSince(ago(FRESH_PERIODS));
     return leaders == null
         ? count(FRESH_PERIODS, _ -> true) > 0 && count(FRESH_PERIODS, hears) == 0
         : !hears.test(leaders);
+  }
+
+  /// Whether a report of this member was overdue when the peer wrote the echo. A member that was
+  /// paused has sent none, and then reads all that its peers have written meanwhile.
+  private boolean hasMissedReport(Report.Echo echo) {
+    long graceMillis = periodMillis / 4;
+    if (echo.heldMillis() <= periodMillis + graceMillis) {
+      return false;
+    }
+    if (echo.received().session() != session) {
+      return true;
+    }
+    Long next = reportedMillis.higher(echo.received().millis());
+    return next != null && next + graceMillis < echo.received().millis() + echo.heldMillis();
   }
 
   private void measure(Situation situation, boolean endsPeriod) {
@@ -376,6 +394,10 @@ public final class Health {
   private Map<MemberId, Report> reports(boolean assessed) {
     Step step = escalation.step();
     int ready = (step.isReady() ? 1 : 0) + count(FRESH_PERIODS, peer -> peer.step().isReady());
+    reportedMillis.add(nowMillis);
+    if (reportedMillis.size() > RECENT_PERIODS) {
+      reportedMillis.removeFirst();
+    }
     var reports = new TreeMap<MemberId, Report>();
     links.forEach((peer, link) -> {
       Report theirs = link.reportSince(ago(FRESH_PERIODS));

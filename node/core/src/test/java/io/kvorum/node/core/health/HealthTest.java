@@ -32,6 +32,7 @@ final class HealthTest {
     boolean applies = true;
     boolean outOfRoom;
     boolean handsOver;
+    boolean isHeard = true;
     long applied;
     long syncMillis = 2;
     long lateMillis;
@@ -42,6 +43,8 @@ final class HealthTest {
     long probeBegan = -1;
     final List<Integer> probes = new ArrayList<>();
     final List<DrainAction> actions = new ArrayList<>();
+    final List<Runnable> unread = new ArrayList<>();
+    boolean isPaused;
 
     Member(long id) {
       this.id = new MemberId(id);
@@ -319,6 +322,27 @@ final class HealthTest {
     assertThat(third.healthState).isEqualTo(HealthState.HEALTHY);
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {2, 15})
+  void reportsThatWaitedDuringAPause_areNoSignOfAPartition(int seconds) {
+    passSecond();
+    passSecond();
+    pause(third, seconds);
+    assertStaysHealthy(third);
+  }
+
+  @Test
+  void memberThatNobodyHears_isPartitioned_alsoIfItKeepsPausing() {
+    passSecond();
+    passSecond();
+    third.isHeard = false;
+    for (int i = 0; i < 3; i++) {
+      pause(third, 2);
+      passSecond();
+    }
+    assertThat(third.healthState.partitioned()).isTrue();
+  }
+
   @Test
   void pauses_doNotMakeAFailingMemberStuck() {
     hang(third);
@@ -361,6 +385,17 @@ final class HealthTest {
     assertThat(secondsUntil(member, Step.DRAIN)).isLessThan(15);
   }
 
+  private void pause(Member member, int seconds) {
+    member.isPaused = true;
+    for (int i = 0; i < seconds; i++) {
+      passSecond();
+    }
+    member.isPaused = false;
+    member.unread.forEach(Runnable::run);
+    member.unread.clear();
+    tick(member);
+  }
+
   private static void loseWrites(Member member) {
     member.writeMillis = 1_000;
     member.writeBytes = 2_000;
@@ -390,6 +425,9 @@ final class HealthTest {
   }
 
   private void tick(Member member) {
+    if (member.isPaused) {
+      return;
+    }
     member.applied = member.applies ? now : member.applied;
     if (member.probeBegan >= 0 && now - member.probeBegan >= Math.min(member.probeMillis, 7_000)) {
       member.probeBegan = -1;
@@ -417,8 +455,13 @@ final class HealthTest {
     }
     for (Member peer : running) {
       Report report = outcome.reports().get(peer.id);
-      if (report != null) {
-        peer.health.receive(member.id, report, now);
+      if (report != null && member.isHeard) {
+        Runnable read = () -> peer.health.receive(member.id, report, now);
+        if (peer.isPaused) {
+          peer.unread.add(read);
+        } else {
+          read.run();
+        }
       }
     }
   }
