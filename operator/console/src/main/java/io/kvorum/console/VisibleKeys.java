@@ -17,7 +17,6 @@ import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
@@ -78,7 +77,7 @@ record VisibleKeys(Client client, String user, List<KeySpan> readable, List<KeyS
 
   private static String commonName(ClientConfig.Tls tls) throws IOException {
     try {
-      return CommonName.of(Pem.certificates(Files.readString(Path.of(tls.certFile()))).getFirst());
+      return CommonName.of(Pem.certificates(Pem.read(Path.of(tls.certFile()))).getFirst());
     } catch (GeneralSecurityException e) {
       throw new Rejection(
           Rejection.Kind.STORE, "cannot read " + tls.certFile() + ": " + e.getMessage());

@@ -7,7 +7,6 @@ import io.fabric8.kubernetes.client.http.StandardHttpClientBuilder;
 import io.kvorum.node.net.tls.Pem;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -51,11 +50,11 @@ public final class ClientCertificates {
   /// A kubeconfig holds base64-encoded PEM, and a credential plugin returns plain PEM.
   private static String pem(@Nullable String data, @Nullable String file) throws IOException {
     if (data == null || data.isEmpty()) {
-      return file == null || file.isEmpty() ? "" : Files.readString(Path.of(file));
+      return file == null || file.isEmpty() ? "" : Pem.read(Path.of(file));
     }
     return data.contains("-----BEGIN")
         ? data
-        : new String(Base64.getMimeDecoder().decode(data), StandardCharsets.US_ASCII);
+        : new String(Base64.getMimeDecoder().decode(data), StandardCharsets.ISO_8859_1);
   }
 
   private static KeyManager[] identity(String chain, String key)

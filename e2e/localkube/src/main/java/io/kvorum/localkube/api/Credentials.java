@@ -75,7 +75,7 @@ public record Credentials(Path directory) {
     try {
       var password = new char[0];
       KeyStore own = emptyStore();
-      own.setKeyEntry(NAME, Pem.privateKey(Files.readString(key())), password, read(certificate()));
+      own.setKeyEntry(NAME, Pem.privateKey(Pem.read(key())), password, read(certificate()));
       var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
       keys.init(own, password);
       KeyStore trusted = emptyStore();
@@ -98,7 +98,7 @@ public record Credentials(Path directory) {
   }
 
   private static Certificate[] read(Path file) throws GeneralSecurityException, IOException {
-    return Pem.certificates(Files.readString(file)).toArray(Certificate[]::new);
+    return Pem.certificates(Pem.read(file)).toArray(Certificate[]::new);
   }
 
   /// Writes the administrator's kubeconfig.

@@ -6,6 +6,7 @@ import io.kvorum.testkit.Http;
 import io.kvorum.testkit.Loopback;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -155,6 +156,24 @@ final class TlsIT {
             "--key",
             file("ec.key"));
     assertThat(rejected.errors()).contains("CN=ca expired at ");
+  }
+
+  @Test
+  void commentsInTheFiles_mayBeLatin1() throws IOException {
+    for (String name : List.of("ca.crt", "ec.crt", "ec.key")) {
+      String text = "# Zürich\n" + Files.readString(Path.of(file(name)));
+      Files.writeString(directory.resolve("latin-" + name), text, StandardCharsets.ISO_8859_1);
+    }
+
+    CommandRun run =
+        ctl(
+            "get",
+            "k",
+            "--cacert=" + file("latin-ca.crt"),
+            "--cert=" + file("latin-ec.crt"),
+            "--key=" + file("latin-ec.key"));
+
+    assertThat(run.exitCode()).as(run.errors()).isZero();
   }
 
   @Test

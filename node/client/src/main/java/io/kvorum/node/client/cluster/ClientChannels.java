@@ -98,7 +98,7 @@ public final class ClientChannels {
     if (!Files.exists(path)) {
       throw ClientFailure.badArguments("open " + file + ": no such file or directory");
     }
-    return Files.readString(path);
+    return Pem.read(path);
   }
 
   /// Ends all connections and their thread.

@@ -21,8 +21,6 @@ import java.security.spec.X509EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -33,11 +31,8 @@ import org.jspecify.annotations.Nullable;
 /// name.
 public final class Pem {
 
-  /// Header lines such as `Comment: text` may stand before the body. No part of a block matches the
-  /// start of another, so the time is linear.
-  private static final Pattern BLOCK =
-      Pattern.compile(
-          "-----BEGIN ([A-Z0-9 ]+)-----\\s*+(?:[\\w-]++:(?:(?!-----).)*+\\s*+)*+([^-]*+)-----END \\1-----");
+  /// Old versions of OpenSSL wrote the second.
+  private static final List<String> CERTIFICATE_TYPES = List.of("CERTIFICATE", "X509 CERTIFICATE");
 
   private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA");
 
@@ -47,17 +42,22 @@ public final class Pem {
 
   private Pem() {}
 
+  /// The text of a PEM file. Its comments may be in any encoding.
+  public static String read(Path file) throws IOException {
+    return Files.readString(file, StandardCharsets.ISO_8859_1);
+  }
+
   /// All certificates in the order of the text, at least one.
   public static List<X509Certificate> certificates(String text) throws CertificateException {
     var certificates = new ArrayList<X509Certificate>();
-    Matcher block = BLOCK.matcher(text);
-    while (block.find()) {
-      if (block.group(1).equals("CERTIFICATE")) {
-        certificates.add(certificate(block.group(2)));
+    PemBlocks found = PemBlocks.of(text);
+    for (PemBlocks.Block block : found.blocks()) {
+      if (CERTIFICATE_TYPES.contains(block.type())) {
+        certificates.add(certificate(block.bytes()));
       }
     }
     if (certificates.isEmpty()) {
-      throw new CertificateException("holds no certificate (expected -----BEGIN CERTIFICATE-----)");
+      throw new CertificateException(found.lacks("certificate", "CERTIFICATE"));
     }
     return certificates;
   }
@@ -69,61 +69,50 @@ public final class Pem {
     return "-----BEGIN %s-----\n%s\n-----END %s-----\n".formatted(what, body, what);
   }
 
-  /// The first private key of the text.
+  /// The first private key of the text. As in Go, its content decides its format, not its label.
   public static PrivateKey privateKey(String text) throws InvalidKeyException {
-    Matcher block = BLOCK.matcher(text);
-    while (block.find()) {
-      String body = block.group(2);
-      boolean encrypted = block.group().contains("Proc-Type: 4,ENCRYPTED");
-      switch (encrypted ? "ENCRYPTED PRIVATE KEY" : block.group(1)) {
-        case "PRIVATE KEY" -> {
-          return fromPkcs8(bytes(body));
+    PemBlocks found = PemBlocks.of(text);
+    for (PemBlocks.Block block : found.blocks()) {
+      if (block.encrypted() || block.type().equals("ENCRYPTED PRIVATE KEY")) {
+        throw new InvalidKeyException(
+            "is encrypted: decrypt it first, because there is no password prompt");
+      }
+      if (block.type().endsWith("PRIVATE KEY")) {
+        try {
+          return fromPkcs8(block.bytes());
+        } catch (InvalidKeyException notPkcs8) {
+          return fromPkcs8(TraditionalKeys.anyPrivate(block.bytes()).orElseThrow(() -> notPkcs8));
         }
-        case "RSA PRIVATE KEY" -> {
-          return fromPkcs8(TraditionalKeys.rsaPrivate(bytes(body)));
-        }
-        case "EC PRIVATE KEY" -> {
-          return fromPkcs8(TraditionalKeys.ecPrivate(bytes(body)));
-        }
-        case "ENCRYPTED PRIVATE KEY" ->
-            throw new InvalidKeyException(
-                "is encrypted: decrypt it first, because there is no password prompt");
-        case String _ -> {}
       }
     }
-    throw new InvalidKeyException("holds no private key (expected -----BEGIN PRIVATE KEY-----)");
+    throw new InvalidKeyException(found.lacks("private key", "PRIVATE KEY"));
   }
 
   /// The first public key of the text, alone or in a certificate.
   public static PublicKey publicKey(String text) throws GeneralSecurityException {
-    Matcher block = BLOCK.matcher(text);
-    while (block.find()) {
-      String body = block.group(2);
-      switch (block.group(1)) {
-        case "CERTIFICATE" -> {
-          return certificate(body).getPublicKey();
+    PemBlocks found = PemBlocks.of(text);
+    for (PemBlocks.Block block : found.blocks()) {
+      if (CERTIFICATE_TYPES.contains(block.type())) {
+        return certificate(block.bytes()).getPublicKey();
+      }
+      if (block.type().endsWith("PUBLIC KEY")) {
+        try {
+          return fromX509(block.bytes());
+        } catch (InvalidKeyException _) {
+          return fromX509(TraditionalKeys.rsaPublic(block.bytes()));
         }
-        case "PUBLIC KEY" -> {
-          return fromX509(bytes(body));
-        }
-        case "RSA PUBLIC KEY" -> {
-          return fromX509(TraditionalKeys.rsaPublic(bytes(body)));
-        }
-        case String _ -> {}
       }
     }
-    throw new InvalidKeyException("holds no public key (expected -----BEGIN PUBLIC KEY-----)");
+    throw new InvalidKeyException(found.lacks("public key", "PUBLIC KEY"));
   }
 
-  private static X509Certificate certificate(String body) throws CertificateException {
+  private static X509Certificate certificate(byte[] encoded) throws CertificateException {
     try {
       return (X509Certificate)
           CertificateFactory.getInstance("X.509")
-              .generateCertificate(new ByteArrayInputStream(bytes(body)));
+              .generateCertificate(new ByteArrayInputStream(encoded));
     } catch (CertificateException e) {
       throw new CertificateException("holds a damaged certificate: " + e.getMessage(), e);
-    } catch (InvalidKeyException e) {
-      throw new CertificateException(e.getMessage(), e);
     }
   }
 
@@ -159,19 +148,10 @@ public final class Pem {
     throw new InvalidKeyException(otherwise);
   }
 
-  private static byte[] bytes(String base64) throws InvalidKeyException {
-    try {
-      return Base64.getMimeDecoder().decode(base64);
-    } catch (IllegalArgumentException e) {
-      throw new InvalidKeyException("holds a block that is not base64", e);
-    }
-  }
-
   /// The TLS context of a server that presents the chain in one file, with the key in another.
   public static SSLContext serverContext(Path chain, Path key)
       throws IOException, GeneralSecurityException {
-    return serverContext(
-        certificates(Files.readString(chain)), privateKey(Files.readString(key)), null);
+    return serverContext(certificates(read(chain)), privateKey(read(key)), null);
   }
 
   /// The TLS context of a server that presents a chain.

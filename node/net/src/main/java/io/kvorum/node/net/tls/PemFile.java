@@ -1,8 +1,6 @@
 package io.kvorum.node.net.tls;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -36,8 +34,7 @@ public final class PemFile {
   /// @param failure turns an error message into the exception that the program reports
   public static PemFile read(String flag, String path, Function<String, RuntimeException> failure) {
     try {
-      return new PemFile(
-          flag, path, Files.readString(Path.of(path), StandardCharsets.ISO_8859_1), failure);
+      return new PemFile(flag, path, Pem.read(Path.of(path)), failure);
     } catch (NoSuchFileException _) {
       throw failure.apply(flag + "=" + path + ": no such file");
     } catch (IOException e) {

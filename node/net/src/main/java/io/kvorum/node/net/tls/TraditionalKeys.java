@@ -3,8 +3,11 @@ package io.kvorum.node.net.tls;
 import java.io.IOException;
 import java.security.InvalidKeyException;
 import java.util.Arrays;
+import java.util.Optional;
 import org.bouncycastle.asn1.ASN1Encodable;
+import org.bouncycastle.asn1.ASN1Integer;
 import org.bouncycastle.asn1.ASN1Object;
+import org.bouncycastle.asn1.ASN1OctetString;
 import org.bouncycastle.asn1.ASN1Primitive;
 import org.bouncycastle.asn1.ASN1Sequence;
 import org.bouncycastle.asn1.DERNull;
@@ -26,7 +29,23 @@ final class TraditionalKeys {
 
   private TraditionalKeys() {}
 
-  static byte[] rsaPrivate(byte[] pkcs1) throws InvalidKeyException {
+  /// Converts a key in either format; empty if it is in neither. After the version, PKCS #1 has a
+  /// number, and SEC 1 has a string of bytes.
+  static Optional<byte[]> anyPrivate(byte[] encoded) throws InvalidKeyException {
+    ASN1Encodable second;
+    try {
+      second = ASN1Sequence.getInstance(encoded).getObjectAt(1);
+    } catch (RuntimeException _) {
+      return Optional.empty();
+    }
+    return switch (second) {
+      case ASN1Integer _ -> Optional.of(rsaPrivate(encoded));
+      case ASN1OctetString _ -> Optional.of(ecPrivate(encoded));
+      case ASN1Encodable _ -> Optional.empty();
+    };
+  }
+
+  private static byte[] rsaPrivate(byte[] pkcs1) throws InvalidKeyException {
     return converted("RSA", () -> new PrivateKeyInfo(RSA, ASN1Primitive.fromByteArray(pkcs1)));
   }
 
@@ -36,7 +55,7 @@ final class TraditionalKeys {
 
   /// Go ignores unknown elements after the curve, and Bouncy Castle's class for SEC 1 rejects them.
   /// So this keeps only the version, the secret and the curve.
-  static byte[] ecPrivate(byte[] sec1) throws InvalidKeyException {
+  private static byte[] ecPrivate(byte[] sec1) throws InvalidKeyException {
     return converted(
         "EC",
         () -> {
