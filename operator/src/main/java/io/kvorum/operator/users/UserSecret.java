@@ -14,6 +14,7 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.SecretKeyRef;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.crds.StoreUserSpec;
+import io.kvorum.node.net.text.PasswordText;
 import io.kvorum.node.net.tls.CertificateRole;
 import io.kvorum.operator.certificates.CertificateObserver;
 import io.kvorum.operator.certificates.Secrets;
@@ -285,8 +286,14 @@ record UserSecret(
       throw new Unusable(
           "Secret %s does not exist; create it with the key %s".formatted(from.name(), from.key()));
     }
-    return text(secret, from.key())
-        .map(text -> text.replaceFirst("\r?\n\\z", ""))
+    Optional<String> password;
+    try {
+      password = bytes(secret, from.key()).map(PasswordText::of);
+    } catch (IllegalArgumentException e) {
+      throw new Unusable(
+          "In the key %s of Secret %s, %s".formatted(from.key(), from.name(), e.getMessage()));
+    }
+    return password
         .filter(UserSecret::fits)
         .orElseThrow(() ->
             new Unusable(
@@ -315,10 +322,14 @@ record UserSecret(
   }
 
   private static Optional<String> text(@Nullable Secret secret, String key) {
+    return bytes(secret, key).map(value -> new String(value, StandardCharsets.UTF_8));
+  }
+
+  private static Optional<byte[]> bytes(@Nullable Secret secret, String key) {
     return Optional.ofNullable(secret)
         .map(each -> each.getData().get(key))
         // The CAs are replaced without being parsed, and there may be many.
         .filter(value -> value.length() <= MAX_ENCODED_VALUE_BYTES || key.equals("ca.crt"))
-        .map(value -> new String(Base64.getDecoder().decode(value), StandardCharsets.UTF_8));
+        .map(Base64.getDecoder()::decode);
   }
 }

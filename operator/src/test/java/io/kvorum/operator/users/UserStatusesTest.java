@@ -152,6 +152,17 @@ final class UserStatusesTest {
   }
 
   @Test
+  void secretFromAnEditor_losesItsLineBreaks_andAByteOrderMarkIsNamed() {
+    setPassword("second\r\n\r\n");
+    pass();
+    assertThat(passwords).containsEntry("app", "second");
+
+    setPassword("\uFEFFthird");
+    assertThat(pass().toString()).contains("byte order mark");
+    assertThat(passwords).containsEntry("app", "second");
+  }
+
+  @Test
   void rejectionByTheStore_isReported_untilItEnds() {
     pass();
     setPassword(REJECTED);

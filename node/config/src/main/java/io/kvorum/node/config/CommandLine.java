@@ -55,7 +55,8 @@ record CommandLine(Map<String, FlagValue> given, boolean help) {
         throw StartFailure.configuration("flag needs an argument: -" + name);
       }
       FlagValue earlier = given.get(name);
-      if (joinsLists && earlier != null && flag.type().equals(ValueType.LIST)) {
+      boolean isList = flag.type().equals(ValueType.LIST) || flag.type().equals(ValueType.CSV);
+      if (joinsLists && earlier != null && isList) {
         text = earlier.text() + "," + text;
       }
       given.put(name, new FlagValue(text, new FlagValue.Source.CommandLine()));

@@ -3,7 +3,7 @@ package io.kvorum.node.config;
 import static io.kvorum.node.config.Flag.works;
 import static io.kvorum.node.config.FlagGroup.CLUSTERING;
 import static io.kvorum.node.config.FlagGroup.MEMBER;
-import static io.kvorum.node.config.ValueType.LIST;
+import static io.kvorum.node.config.ValueType.CSV;
 import static io.kvorum.node.config.ValueType.SWITCH;
 import static io.kvorum.node.config.ValueType.TEXT;
 
@@ -18,7 +18,7 @@ final class UpstreamFlags {
       works(
           "endpoints",
           CLUSTERING,
-          LIST,
+          CSV,
           "127.0.0.1:2379",
           "Comma-separated client endpoints of the members.");
   static final Flag<String> DISCOVERY_SRV =

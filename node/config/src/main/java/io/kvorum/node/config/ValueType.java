@@ -1,5 +1,6 @@
 package io.kvorum.node.config;
 
+import io.kvorum.node.net.text.CsvList;
 import io.kvorum.node.net.time.GoDuration;
 import java.math.BigInteger;
 import java.net.URI;
@@ -40,6 +41,9 @@ interface ValueType<T> {
           text.isBlank()
               ? List.of()
               : Arrays.stream(text.split(",", -1)).map(String::strip).toList();
+
+  /// A list of etcd's proxies, whose items may be in quotes.
+  ValueType<List<String>> CSV = CsvList::parse;
 
   /// One or more URLs for members.
   ValueType<List<Url>> PEER_URLS = Url::parseList;

@@ -99,6 +99,8 @@ final class CommandLineIT {
         "get x --endpoints=ftp://h:1 | 128 | bad endpoint \"ftp://h:1\": expected host:port",
         "get x --endpoints=h | 128 | bad endpoint \"h\": expected host:port",
         "get x --endpoints=h:0 | 128 | bad endpoint \"h:0\"",
+        "get x --endpoints=\"h:1 | 1 | invalid argument \"\\\"h:1\" for \"--endpoints\" flag: expected a list",
+        "get x --endpoints=\"h:1,h:2\" | 128 | bad endpoint \"h:1,h:2\"",
         "get x --endpoints= | 2 | etcdclient: no available endpoints",
         "get x --count-only | 128 | --count-only is only for",
       })

@@ -130,9 +130,9 @@ final class StockEtcdctlIT {
       var environment = new HashMap<>(CommandRun.longTimeoutsFor(server));
       // Both clients reject a flag beside its variable.
       environment.keySet().removeIf(name -> name.endsWith("_TIMEOUT") && line.contains("-timeout"));
-      while (words.getFirst().matches("[A-Z_]+=.*")) {
+      while (words.getFirst().matches("(?s)[A-Z_]+=.*")) {
         String[] pair = words.removeFirst().split("=", 2);
-        environment.put(pair[0], pair[1]);
+        environment.put(pair[0], pair[1].replace("$ENDPOINT", server.endpoint()));
       }
       ids.forEach((name, id) -> words.replaceAll(word -> word.replace("$" + name, id)));
       words.replaceAll(word -> word.replace("$ENDPOINT", server.endpoint()));

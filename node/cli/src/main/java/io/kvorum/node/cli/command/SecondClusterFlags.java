@@ -5,8 +5,8 @@ import io.kvorum.node.cli.flags.FlagValues;
 import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.client.cluster.ClientConfig;
 import io.kvorum.node.client.compat.ClientFailure;
+import io.kvorum.node.net.text.PasswordText;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -52,11 +52,12 @@ public final class SecondClusterFlags {
   private static String password(FlagValues flags, String prefix) throws ClientFailure {
     String file = flags.text(prefix + "password-file");
     try {
-      return file.isEmpty()
-          ? flags.text(prefix + "password")
-          : Files.readString(Path.of(file)).replaceFirst("\n$", "");
+      return file.isEmpty() ? flags.text(prefix + "password") : PasswordText.read(Path.of(file));
     } catch (IOException e) {
       throw ClientFailure.badArguments("cannot read --%spassword-file: %s".formatted(prefix, e));
+    } catch (IllegalArgumentException e) {
+      throw ClientFailure.badArguments(
+          "--%spassword-file=%s: %s".formatted(prefix, file, e.getMessage()));
     }
   }
 }

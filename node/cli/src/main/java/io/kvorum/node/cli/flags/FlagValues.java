@@ -3,10 +3,10 @@ package io.kvorum.node.cli.flags;
 import com.google.protobuf.ByteString;
 import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.GoText;
+import io.kvorum.node.net.text.CsvList;
 import io.kvorum.node.net.time.GoDuration;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,7 +58,16 @@ public final class FlagValues {
           throw expected.apply("a duration such as 5s, 300ms or 1m30s");
         }
       }
-      case TEXT, LIST -> {}
+      case LIST -> {
+        try {
+          var _ = CsvList.parse(raw);
+        } catch (IllegalArgumentException e) {
+          throw ClientFailure.error(
+              "invalid argument %s for %s: %s"
+                  .formatted(GoText.quote(bytes(raw)), shownAs, e.getMessage()));
+        }
+      }
+      case TEXT -> {}
     }
   }
 
@@ -100,15 +109,9 @@ public final class FlagValues {
     return GoDuration.parseSaturating(text(name));
   }
 
-  /// The non-empty comma-separated parts of the value.
+  /// The items of a list flag.
   public List<String> list(String name) {
-    var parts = new ArrayList<String>();
-    for (String part : text(name).split(",", -1)) {
-      if (!part.isBlank()) {
-        parts.add(part.strip());
-      }
-    }
-    return parts;
+    return CsvList.parse(text(name));
   }
 
   /// Converts raw text back to bytes.

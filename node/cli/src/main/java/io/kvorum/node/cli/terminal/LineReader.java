@@ -15,15 +15,22 @@ public final class LineReader {
     this.input = input;
   }
 
-  /// The next line without its newline, or null if the input ends before a newline.
+  /// The next line without its newline, or null if the input ends before a newline. etcdctl does
+  /// not run such a line of a script, which may have been cut off.
   public @Nullable String next() throws IOException {
+    String line = new String(nextBytes(), StandardCharsets.ISO_8859_1);
+    return line.endsWith("\n") ? line.substring(0, line.length() - 1) : null;
+  }
+
+  /// The bytes up to and including the next newline, or up to the end of the input.
+  byte[] nextBytes() throws IOException {
     var line = new ByteArrayOutputStream();
     for (int c = input.read(); c >= 0; c = input.read()) {
-      if (c == '\n') {
-        return line.toString(StandardCharsets.ISO_8859_1);
-      }
       line.write(c);
+      if (c == '\n') {
+        break;
+      }
     }
-    return null;
+    return line.toByteArray();
   }
 }

@@ -8,6 +8,7 @@ import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.net.limits.CpuLimit;
+import io.kvorum.node.net.text.CsvList;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -87,6 +88,16 @@ public record ClientConfig(
         new Limits(REQUEST_BYTES, Integer.MAX_VALUE),
         tls,
         credentials);
+  }
+
+  /// The endpoints of an argument that is written like `--endpoints`.
+  public static List<ClientEndpoint> endpoints(String list) throws ClientFailure {
+    try {
+      return endpoints(CsvList.parse(list));
+    } catch (IllegalArgumentException e) {
+      throw ClientFailure.badArguments(
+          "bad endpoints %s: %s".formatted(GoText.quote(list), e.getMessage()));
+    }
   }
 
   public static List<ClientEndpoint> endpoints(List<String> texts) throws ClientFailure {

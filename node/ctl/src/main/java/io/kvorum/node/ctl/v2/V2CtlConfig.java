@@ -35,10 +35,10 @@ record V2CtlConfig(
           FlagSpec.toggle("no-sync", "use --endpoints, not the cluster's client URLs"),
           FlagSpec.text("output", "simple", "output format: simple, extended or json")
               .withLetter('o'),
-          FlagSpec.text(
+          FlagSpec.list(
               "endpoints", "", "members to connect to (default " + DEFAULT_ENDPOINTS + ")"),
-          FlagSpec.text("endpoint", "", "deprecated name of --endpoints"),
-          FlagSpec.text("peers", "", "deprecated name of --endpoints").withLetter('C'),
+          FlagSpec.list("endpoint", "", "deprecated name of --endpoints"),
+          FlagSpec.list("peers", "", "deprecated name of --endpoints").withLetter('C'),
           FlagSpec.text("discovery-srv", "", "domain whose SRV records list the members")
               .withLetter('D'),
           FlagSpec.text("discovery-srv-name", "", "suffix of the SRV service name"),

@@ -6,6 +6,7 @@ import io.grpc.MethodDescriptor;
 import io.kvorum.node.cli.command.Invocation;
 import io.kvorum.node.cli.command.Subcommand;
 import io.kvorum.node.cli.flags.FlagSpec;
+import io.kvorum.node.cli.flags.FlagValues;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.cli.terminal.PasswordPrompt;
 import io.kvorum.node.client.ErrorType;
@@ -161,6 +162,10 @@ public final class AuthCommands {
     } else {
       request.setOptions(UserAddOptions.getDefaultInstance());
       String given = invocation.flags().text("new-user-password");
+      if (!FlagValues.bytes(invocation.flags().raw("new-user-password")).isValidUtf8()
+          || !invocation.arguments().getFirst().isValidUtf8()) {
+        throw ClientFailure.badArguments("the user's name and password must be UTF-8");
+      }
       int colon = name.indexOf(':');
       if (!given.isEmpty()) {
         request.setPassword(given);
@@ -173,6 +178,10 @@ public final class AuthCommands {
       } else {
         request.setPassword(newPassword(invocation, name));
       }
+      if (request.getPassword().isEmpty()) {
+        throw ClientFailure.badArguments(
+            "empty password; for a user who logs in only by certificate, use --no-password");
+      }
     }
     AuthUserAddRequest add = request.setName(name).build();
     confirm(invocation, "User " + name + " created", AuthGrpc.getUserAddMethod(), add);
@@ -181,7 +190,7 @@ public final class AuthCommands {
   private static String newPassword(Invocation invocation, String name)
       throws ClientFailure, ConsoleOutput.Closed {
     if (!invocation.flags().on("interactive")) {
-      return PasswordPrompt.secret(invocation.console(), "");
+      return PasswordPrompt.word(invocation.console());
     }
     String password = PasswordPrompt.secret(invocation.console(), "Password of " + name + ": ");
     if (password.isEmpty()) {
@@ -231,11 +240,12 @@ public final class AuthCommands {
   private static void changePassword(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(1, "user passwd command requires user name as its argument");
     String name = invocation.argument(0);
+    String password = newPassword(invocation, name);
+    if (password.isEmpty()) {
+      throw ClientFailure.badArguments("empty password");
+    }
     var request =
-        AuthUserChangePasswordRequest.newBuilder()
-            .setName(name)
-            .setPassword(newPassword(invocation, name))
-            .build();
+        AuthUserChangePasswordRequest.newBuilder().setName(name).setPassword(password).build();
     confirm(invocation, "Password updated", AuthGrpc.getUserChangePasswordMethod(), request);
   }
 

@@ -83,8 +83,7 @@ public final class MirrorCommand {
     if (targetPrefix.isEmpty() && !flags.on("no-dest-prefix")) {
       targetPrefix = prefix;
     }
-    List<ClientEndpoint> destination =
-        ClientConfig.endpoints(List.of(invocation.argument(0).split(",", -1)));
+    List<ClientEndpoint> destination = ClientConfig.endpoints(invocation.argument(0));
     ClientConfig other = SecondClusterFlags.settings(invocation, "dest-", destination);
     invocation.followOneCluster();
     try (Client target = invocation.open(other, FollowedCluster.inTurn(destination))) {

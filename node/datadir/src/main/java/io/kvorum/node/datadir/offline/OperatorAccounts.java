@@ -4,9 +4,9 @@ import at.favre.lib.crypto.bcrypt.BCrypt;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.auth.AuthRole;
 import io.kvorum.node.core.kv.auth.User;
+import io.kvorum.node.net.text.PasswordText;
 import io.kvorum.node.net.users.ManagedUsers;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,7 +49,7 @@ public record OperatorAccounts(boolean dropsManaged, @Nullable Path passwordFile
 
   private static String hash(Path passwordFile) {
     try {
-      char[] password = Files.readString(passwordFile).toCharArray();
+      char[] password = PasswordText.read(passwordFile).toCharArray();
       return BCrypt.withDefaults().hashToString(BCRYPT_COST, password);
     } catch (IOException | IllegalArgumentException e) {
       throw OfflineFailure.invalid("cannot use the password in " + passwordFile + ": " + e);

@@ -1,7 +1,9 @@
 package io.kvorum.node.datadir.offline;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import at.favre.lib.crypto.bcrypt.BCrypt;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.auth.AuthRole;
 import io.kvorum.node.core.kv.auth.User;
@@ -38,6 +40,18 @@ class OperatorAccountsTest {
         .map(User::name)
         .containsExactlyInAnyOrder(
             "root", "kvorum-operator", "kvorum-backup", "root~1", "imported", "manual");
+  }
+
+  @Test
+  void passwordFile_losesItsLineBreak_andMustNotBeEmpty(@TempDir Path directory)
+      throws IOException {
+    Path file = Files.writeString(directory.resolve("password"), "secret\r\n");
+    var accounts = new OperatorAccounts(true, file);
+    String hash = accounts.applyTo(SAVED).users().getLast().passwordHash();
+    assertThat(BCrypt.verifyer().verify("secret".toCharArray(), hash).verified).isTrue();
+
+    Files.writeString(file, "");
+    assertThatThrownBy(() -> accounts.applyTo(SAVED)).hasMessageContaining("password is empty");
   }
 
   @Test

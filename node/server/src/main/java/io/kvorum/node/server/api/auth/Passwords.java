@@ -56,7 +56,13 @@ final class Passwords implements AutoCloseable {
   }
 
   /// Keeps the hash of a password that is set again, so that the user's watches go on.
+  ///
+  /// An empty password gets a hash that no password matches. It is what a script sends whose
+  /// variable is not set, and anybody could log in with it.
   String rehash(String password, String currentHash) {
+    if (password.isEmpty()) {
+      return "";
+    }
     boolean sameCost = currentHash.startsWith("$2a$%02d$".formatted(cost));
     return sameCost && matches(password, currentHash) ? currentHash : hash(password);
   }

@@ -62,6 +62,14 @@ final class PasswordsTest {
   }
 
   @Test
+  void emptyPassword_getsAHashThatAdmitsNobody() {
+    try (var passwords = new Passwords(4)) {
+      assertThat(passwords.matches("", passwords.rehash("", ""))).isFalse();
+      assertThat(passwords.matches("", passwords.rehash("", passwords.hash("")))).isFalse();
+    }
+  }
+
+  @Test
   void whoIsKnown_doesNotWaitBehindUnknownUsers() throws Exception {
     try (var passwords = new Passwords(4)) {
       crowd(passwords, 1);
