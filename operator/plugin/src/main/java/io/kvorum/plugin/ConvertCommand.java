@@ -10,10 +10,7 @@ import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.operator.standby.SourceSettings;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.PrintWriter;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -68,8 +65,8 @@ final class ConvertCommand implements Callable<Integer>, SourceSettings.Lookup {
   }
 
   private static ObjectNode read(String file) {
-    try (InputStream in = file.equals("-") ? System.in : Files.newInputStream(Path.of(file))) {
-      JsonNode values = ChartConversion.YAML.readTree(in);
+    try {
+      JsonNode values = ChartConversion.YAML.readTree(YamlInput.text(file));
       if (values.isValueNode() && !values.isNull()) {
         throw new PluginException(file + " has no values of a chart");
       }
@@ -77,8 +74,6 @@ final class ConvertCommand implements Callable<Integer>, SourceSettings.Lookup {
     } catch (JsonProcessingException e) {
       // The parser's message quotes the line, which may have a password.
       throw new PluginException(file + " is not valid YAML", e);
-    } catch (IOException e) {
-      throw new PluginException("cannot read %s: %s".formatted(file, e.getMessage()), e);
     }
   }
 

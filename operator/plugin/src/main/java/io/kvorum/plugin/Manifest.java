@@ -11,10 +11,6 @@ import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.dsl.base.ResourceDefinitionContext;
 import io.kvorum.crds.StoreCluster;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -29,9 +25,13 @@ record Manifest(ObjectNode object) {
 
   /// Reads the StoreClusters in a YAML file. `-` means standard input.
   static List<Manifest> read(String file) {
-    try (InputStream in = file.equals("-") ? System.in : Files.newInputStream(Path.of(file))) {
+    try {
       List<Manifest> found =
-          YAML.readerFor(JsonNode.class).<JsonNode>readValues(in).readAll().stream()
+          YAML
+              .readerFor(JsonNode.class)
+              .<JsonNode>readValues(YamlInput.text(file))
+              .readAll()
+              .stream()
               .filter(each -> each != null && each.path("kind").asText().equals("StoreCluster"))
               .map(each -> new Manifest((ObjectNode) each))
               .toList();
@@ -42,8 +42,6 @@ record Manifest(ObjectNode object) {
         throw new PluginException(file + " contains a StoreCluster without metadata.name");
       }
       return found;
-    } catch (NoSuchFileException e) {
-      throw new PluginException("there is no file " + file, e);
     } catch (IOException e) {
       throw new PluginException("cannot read %s: %s".formatted(file, e.getMessage()), e);
     }

@@ -4,6 +4,7 @@ import static java.util.Map.entry;
 
 import java.io.IOException;
 import java.io.Reader;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -129,6 +130,8 @@ final class ConfigFile {
       try (Reader reader = new UnicodeReader(Files.newInputStream(file))) {
         return reader.readAllAsString();
       }
+    } catch (CharacterCodingException _) {
+      throw failure("it is not UTF-8; save it in that encoding, also its comments");
     } catch (NoSuchFileException _) {
       throw StartFailure.configuration("no configuration file " + path);
     } catch (IOException e) {

@@ -112,6 +112,13 @@ final class ConfigFileTest {
     assertThatThrownBy(() -> read(text, StandardCharsets.UTF_8)).isInstanceOf(StartFailure.class);
   }
 
+  /// etcd rejects such a file too.
+  @Test
+  void latin1Comment_isNamedAsTheCause() {
+    assertThatThrownBy(() -> read("# Zürich\nname: a", StandardCharsets.ISO_8859_1))
+        .hasMessageContaining("not UTF-8");
+  }
+
   private Map<String, String> read(String text, Charset charset) throws IOException {
     Path file = Files.writeString(directory.resolve("node.yaml"), text, charset);
     var values = new TreeMap<String, String>();
