@@ -34,14 +34,27 @@ public final class Main {
     var console =
         new Console(
             new FileInputStream(FileDescriptor.in),
-            new ConsoleOutput(new FileOutputStream(FileDescriptor.out)),
-            new ConsoleOutput(new FileOutputStream(FileDescriptor.err)),
+            new ConsoleOutput(new FileOutputStream(FileDescriptor.out), isTerminal(1)),
+            new ConsoleOutput(new FileOutputStream(FileDescriptor.err), isTerminal(2)),
             environment());
     var words = new ArrayList<>(words(args));
     if (Boolean.getBoolean(IN_IMAGE) && words.removeFirst().endsWith(UtilityCommands.NAME)) {
       words.addFirst(UtilityCommands.NAME);
     }
     ShutdownSignals.exit(Ctl.run(words, console));
+  }
+
+  /// The JDK knows only whether input and output are both terminals, and a call of `isatty` would
+  /// slow down every start.
+  private static boolean isTerminal(int descriptor) {
+    try {
+      String file = Files.readSymbolicLink(Path.of("/proc/self/fd/" + descriptor)).toString();
+      return file.startsWith("/dev/pts/")
+          || file.startsWith("/dev/tty")
+          || file.equals("/dev/console");
+    } catch (IOException _) {
+      return false;
+    }
   }
 
   private static List<String> words(String[] args) {

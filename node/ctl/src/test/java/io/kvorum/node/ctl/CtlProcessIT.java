@@ -87,6 +87,25 @@ final class CtlProcessIT {
   }
 
   @Test
+  void settingsOfMemberAdd_areOnlyTextToAShell() {
+    int port = 2381;
+    for (String name : List.of("n$(echo x)", "n`echo x`", "it's $HOME", "a\"b\\", "a\nb", "a!b")) {
+      String url = "http://" + server.endpoint().replace(":2379", ":" + port++);
+      String output =
+          here(List.of("member", "add", name, "--learner", "--peer-urls", url)).output();
+      String id = output.split(" +", -1)[1];
+      assertThat(here(List.of("member", "remove", id)).exitCode()).isZero();
+
+      String script =
+          output.substring(output.indexOf("ETCD_NAME="))
+              + "printf '%s|%s' \"$ETCD_NAME\" \"$ETCD_INITIAL_CLUSTER\"";
+      assertThat(Program.command("sh", "-c", script).run(BOUND).output())
+          .startsWith(name + "|")
+          .contains(name + "=" + url);
+    }
+  }
+
+  @Test
   void reader_thatGoesAway_endsItQuietly() {
     String value = "x".repeat(1_000_000);
     for (int i = 0; i < BIG_VALUES; i++) {

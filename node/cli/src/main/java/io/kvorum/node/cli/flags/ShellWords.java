@@ -1,6 +1,7 @@
 package io.kvorum.node.cli.flags;
 
 import io.kvorum.node.client.compat.ClientFailure;
+import io.kvorum.node.client.compat.GoText;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -9,6 +10,15 @@ import java.util.List;
 public final class ShellWords {
 
   private ShellWords() {}
+
+  /// Quotes Unicode text for a line that users paste into a shell. Usual text gets etcdctl's double
+  /// quotes, and text in which a shell would expand something gets single ones.
+  public static String quote(String text) {
+    String usual = GoText.quote(text);
+    return usual.chars().anyMatch(c -> "$`!\\".indexOf(c) >= 0)
+        ? "'" + text.replace("'", "'\\''") + "'"
+        : usual;
+  }
 
   public static List<String> split(String line) throws ClientFailure {
     var words = new ArrayList<String>();

@@ -2,7 +2,6 @@ package io.kvorum.node.cli.format;
 
 import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.compat.ClientFailure;
-import java.io.IOException;
 
 /// The `protobuf` format: the serialized response.
 record ProtobufFormat(ConsoleOutput output) implements OutputFormat {
@@ -12,10 +11,6 @@ record ProtobufFormat(ConsoleOutput output) implements OutputFormat {
     if (!(result instanceof Printout.Response single)) {
       throw OutputFormat.unsupported("protobuf");
     }
-    try {
-      single.response().writeTo(output.stream());
-    } catch (IOException e) {
-      throw new ConsoleOutput.Closed(e);
-    }
+    output.bytes(single.response().toByteString());
   }
 }

@@ -29,12 +29,12 @@ public record SimpleFormat(boolean hex, ConsoleOutput output) implements OutputF
       case Printout.LeaseTimeToLive lease -> timeToLive(lease.response(), lease.withKeys());
       case Printout.Text text -> {
         for (String line : text.lines()) {
-          output.line(line);
+          output.singleLine(ByteString.copyFromUtf8(line));
         }
       }
       case Printout.Tabular table -> {
         for (List<String> row : TableRows.of(table).rows()) {
-          output.line(String.join(", ", row));
+          output.singleLine(ByteString.copyFromUtf8(String.join(", ", row)));
         }
       }
     }
@@ -85,19 +85,14 @@ public record SimpleFormat(boolean hex, ConsoleOutput output) implements OutputF
 
   private void keyValue(KeyValue kv, boolean valueOnly) throws ConsoleOutput.Closed {
     if (!valueOnly) {
-      bytes(kv.getKey());
-      output.text("\n");
+      output.singleLine(shown(kv.getKey()));
     }
-    bytes(kv.getValue());
+    output.bytes(shown(kv.getValue()));
     output.text("\n");
   }
 
-  private void bytes(ByteString bytes) throws ConsoleOutput.Closed {
-    if (hex) {
-      output.text(GoText.hex(bytes));
-    } else {
-      output.bytes(bytes);
-    }
+  private ByteString shown(ByteString bytes) {
+    return hex ? ByteString.copyFromUtf8(GoText.hex(bytes)) : bytes;
   }
 
   private void timeToLive(LeaseTimeToLiveResponse lease, boolean keys) throws ConsoleOutput.Closed {

@@ -1,9 +1,9 @@
 package io.kvorum.node.cli.terminal;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.node.client.compat.ClientFailure;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 
@@ -55,7 +55,7 @@ public final class ChildProcess {
   private static void copy(InputStream from, ConsoleOutput to) throws IOException {
     var buffer = new byte[BUFFER_BYTES];
     for (int n = from.read(buffer); n >= 0; n = from.read(buffer)) {
-      to.bytes(Arrays.copyOf(buffer, n));
+      to.verbatim(ByteString.copyFrom(buffer, 0, n));
       to.flush();
     }
   }

@@ -71,7 +71,7 @@ public final class GoText {
   }
 
   /// The length of the valid UTF-8 sequence at this index, or 0 if there is none.
-  static int utf8Length(ByteString bytes, int at) {
+  public static int utf8Length(ByteString bytes, int at) {
     int first = bytes.byteAt(at) & 0xff;
     int length = first < 0x80 ? 1 : first < 0xc2 ? 0 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
     if (first > 0xf4 || length == 0 || at + length > bytes.size()) {

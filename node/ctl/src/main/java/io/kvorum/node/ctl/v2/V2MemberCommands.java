@@ -1,9 +1,9 @@
 package io.kvorum.node.ctl.v2;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.node.cli.flags.ShellWords;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.compat.ClientFailure;
-import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.ctl.v2.V2Client.Request;
 import io.kvorum.node.ctl.v3.MemberCommands;
 import io.kvorum.node.net.json.JsonTrees;
@@ -76,10 +76,12 @@ final class V2MemberCommands {
         member.peerUrls().forEach(url -> cluster.add(known + "=" + url));
       }
       ConsoleOutput output = invocation.console().output();
-      output.line("Added member named %s with ID %s to cluster".formatted(name, id));
+      // This line is often pasted together with the settings.
+      String shown = name.matches("[\\w.-]*") ? name : ShellWords.quote(name);
+      output.line("Added member named %s with ID %s to cluster".formatted(shown, id));
       output.line("");
-      output.line("ETCD_NAME=" + GoText.quote(name));
-      output.line("ETCD_INITIAL_CLUSTER=" + GoText.quote(String.join(",", cluster)));
+      output.line("ETCD_NAME=" + ShellWords.quote(name));
+      output.line("ETCD_INITIAL_CLUSTER=" + ShellWords.quote(String.join(",", cluster)));
       output.line("ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
     }
   }

@@ -19,12 +19,12 @@ final class CompareParser {
       throw ClientFailure.invalidInput("malformed comparison: " + shown);
     }
     QuotedString key = QuotedString.read(line, skipBlanks(line, open + 1));
-    if (key == null || !line.startsWith(") ", key.end())) {
+    if (key == null || !line.startsWith(")", key.end()) || !isBlank(line, key.end() + 1)) {
       throw malformed(line, open, key, "");
     }
     int from = skipBlanks(line, key.end() + 1);
     int to = from;
-    while (to < line.length() && line.charAt(to) != ' ') {
+    while (to < line.length() && !isBlank(line, to)) {
       to++;
     }
     String operator = line.substring(from, to);
@@ -40,10 +40,14 @@ final class CompareParser {
 
   private static int skipBlanks(String line, int at) {
     int next = at;
-    while (next < line.length() && line.charAt(next) == ' ') {
+    while (isBlank(line, next)) {
       next++;
     }
     return next;
+  }
+
+  private static boolean isBlank(String line, int at) {
+    return line.startsWith(" ", at) || line.startsWith("\t", at);
   }
 
   private static ClientFailure malformed(

@@ -2,10 +2,12 @@ package io.kvorum.node.ctl.v3;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.node.cli.command.Invocation;
+import io.kvorum.node.cli.command.ParsedCommand;
 import io.kvorum.node.cli.command.Subcommand;
 import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.cli.flags.FlagValues;
 import io.kvorum.node.cli.format.Printout;
+import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.client.keys.KeySpan;
@@ -16,6 +18,7 @@ import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 
@@ -66,7 +69,7 @@ public final class KeyValueCommands {
           KeyValueCommands::delete,
           PREFIX,
           FROM_KEY,
-          FlagSpec.toggle("range", "no effect; accepted for compatibility with etcdctl"),
+          FlagSpec.toggle("range", "delete the range [KEY, END) without a warning and a pause"),
           FlagSpec.toggle("prev-kv", "print the deleted keys and values"));
 
   public static final Subcommand COMPACTION =
@@ -75,6 +78,9 @@ public final class KeyValueCommands {
           "discard the history before a revision",
           KeyValueCommands::compact,
           FlagSpec.toggle("physical", "wait until the old revisions are physically removed"));
+
+  /// etcdctl's pause before it deletes a range without `--range`.
+  private static final Duration RANGE_PAUSE = Duration.ofSeconds(2);
 
   private KeyValueCommands() {}
 
@@ -100,8 +106,29 @@ public final class KeyValueCommands {
 
   private static void delete(Invocation invocation) throws ClientFailure, IOException {
     DeleteRangeRequest request = deleteRequest(invocation.flags(), invocation.arguments());
+    maybeWarnOfRange(invocation.line(), invocation.console().errors());
     var response = invocation.write(KVGrpc.getDeleteRangeMethod(), request);
     invocation.print(new Printout.KeyValues(response));
+  }
+
+  /// Gives the user time to interrupt `del a z`, who may have meant only these two keys.
+  static void maybeWarnOfRange(ParsedCommand delete, ConsoleOutput errors)
+      throws ClientFailure, ConsoleOutput.Closed {
+    List<ByteString> keys = delete.arguments();
+    if (keys.size() < 2 || delete.flags().on("range")) {
+      return;
+    }
+    errors.line(
+        ("Warning: Keys between %s and %s will be deleted. Please interrupt the command within next"
+                + " %d seconds to cancel. You can provide `--range` flag to avoid the delay.")
+            .formatted(
+                GoText.quote(keys.get(0)), GoText.quote(keys.get(1)), RANGE_PAUSE.toSeconds()));
+    errors.flush();
+    try {
+      Thread.sleep(RANGE_PAUSE);
+    } catch (InterruptedException _) {
+      throw ClientFailure.interrupted();
+    }
   }
 
   private static void compact(Invocation invocation) throws ClientFailure, IOException {

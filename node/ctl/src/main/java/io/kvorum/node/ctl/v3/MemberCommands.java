@@ -3,6 +3,7 @@ package io.kvorum.node.ctl.v3;
 import io.kvorum.node.cli.command.Invocation;
 import io.kvorum.node.cli.command.Subcommand;
 import io.kvorum.node.cli.flags.FlagSpec;
+import io.kvorum.node.cli.flags.ShellWords;
 import io.kvorum.node.cli.format.Printout;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.cluster.Client;
@@ -25,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /// The `member` commands.
 public final class MemberCommands {
@@ -100,9 +102,9 @@ public final class MemberCommands {
     }
     ConsoleOutput output = invocation.console().output();
     output.line("");
-    output.line("ETCD_NAME=" + GoText.quote(name));
-    output.line("ETCD_INITIAL_CLUSTER=" + GoText.quote(String.join(",", cluster)));
-    output.line("ETCD_INITIAL_ADVERTISE_PEER_URLS=" + GoText.quote(urls));
+    output.line("ETCD_NAME=" + ShellWords.quote(name));
+    output.line("ETCD_INITIAL_CLUSTER=" + ShellWords.quote(String.join(",", cluster)));
+    output.line("ETCD_INITIAL_ADVERTISE_PEER_URLS=" + ShellWords.quote(urls));
     output.line("ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
   }
 
@@ -153,7 +155,7 @@ public final class MemberCommands {
 
   /// Splits and validates peer URLs: known scheme, host and port, no path.
   public static List<String> checked(String urls) throws ClientFailure {
-    List<String> parts = List.of(urls.split(",", -1));
+    List<String> parts = Stream.of(urls.split(",", -1)).map(String::strip).toList();
     for (String url : parts) {
       URI parsed;
       try {

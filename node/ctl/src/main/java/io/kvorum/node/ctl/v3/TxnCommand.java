@@ -47,6 +47,7 @@ public final class TxnCommand {
   private static void run(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(0, "txn command does not accept argument");
     var lines = new LineReader(invocation.console().input());
+    ConsoleOutput errors = invocation.console().errors();
     var request = TxnRequest.newBuilder();
     prompt(invocation, "compares:");
     for (String line : group(lines)) {
@@ -54,11 +55,11 @@ public final class TxnCommand {
     }
     prompt(invocation, "success requests (get, put, del):");
     for (String line : group(lines)) {
-      request.addSuccess(operation(line));
+      request.addSuccess(warnedOperation(line, errors));
     }
     prompt(invocation, "failure requests (get, put, del):");
     for (String line : group(lines)) {
-      request.addFailure(operation(line));
+      request.addFailure(warnedOperation(line, errors));
     }
     TxnRequest txn = request.build();
     var response = invocation.write(KVGrpc.getTxnMethod(), txn);
@@ -86,7 +87,16 @@ public final class TxnCommand {
     }
   }
 
-  private static RequestOp operation(String line) throws ClientFailure, IOException {
+  private static RequestOp warnedOperation(String line, ConsoleOutput errors)
+      throws ClientFailure, IOException {
+    RequestOp operation = operation(line);
+    if (operation.hasRequestDeleteRange()) {
+      KeyValueCommands.maybeWarnOfRange(request(line), errors);
+    }
+    return operation;
+  }
+
+  private static ParsedCommand request(String line) throws ClientFailure {
     List<String> words = ShellWords.split(line);
     String shown = FlagValues.bytes(line).toStringUtf8();
     if (words.size() < 2) {
@@ -104,6 +114,11 @@ public final class TxnCommand {
     if (!(parsed instanceof CommandParser.Request.Run(ParsedCommand request))) {
       throw ClientFailure.invalidInput("invalid txn request: " + shown);
     }
+    return request;
+  }
+
+  private static RequestOp operation(String line) throws ClientFailure, IOException {
+    ParsedCommand request = request(line);
     var op = RequestOp.newBuilder();
     switch (request.command().path()) {
       case "get" ->
