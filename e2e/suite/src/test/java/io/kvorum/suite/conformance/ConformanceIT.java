@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class ConformanceIT {
 
   private static final int SEEDS = 40;
+  private static final int THRESHOLD_SEEDS = 24;
   private static final int PROXIED_SEEDS = 4;
   private static final Path KEPT =
       ProjectRoot.find().resolve("e2e/suite/src/test/resources/conformance");
@@ -137,6 +138,13 @@ final class ConformanceIT {
       Files.writeString(COVERAGE, coverage.toString());
       assertThat(coverage.missing()).as("options that were never compared").isEqualTo(NEVER_TRIED);
     }
+  }
+
+  @Test
+  void sequencesAroundThresholds() {
+    Seeds.forEach(
+        THRESHOLD_SEEDS,
+        random -> counts.add(requireSame(new ThresholdGenerator(random).sequence(), kvorum)));
   }
 
   @Test

@@ -69,7 +69,11 @@ final class Server implements AutoCloseable {
   private final List<Long> added = new ArrayList<>();
 
   Server(String endpoint) {
-    this.channel = NettyChannelBuilder.forTarget(endpoint).usePlaintext().build();
+    this.channel =
+        NettyChannelBuilder.forTarget(endpoint)
+            .usePlaintext()
+            .maxInboundMessageSize(Integer.MAX_VALUE)
+            .build();
   }
 
   /// What became of a call: its response, or the error.

@@ -51,7 +51,7 @@ final class UserGenerator {
         enable());
   }
 
-  private static SequenceStep.Call addUser(String name) {
+  static SequenceStep.Call addUser(String name) {
     var request =
         AuthUserAddRequest.newBuilder()
             .setName(name)

@@ -1,6 +1,7 @@
 package io.kvorum.suite.members;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
@@ -15,12 +16,15 @@ import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.RangeStreamResponse;
+import io.kvorum.node.proto.etcd.RequestOp;
+import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.suite.history.StoreClient;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Program;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -200,6 +204,11 @@ final class EtcdProcessBugsIT {
       }
       assertThat(streamed).isEqualTo(LARGE_KEYS);
       assertThat(kv.range(range(10_000)).getKvsCount()).isEqualTo(LARGE_KEYS);
+      // Chunks are no way around the read limit of a transaction.
+      var all = RequestOp.newBuilder().setRequestRange(range(0)).build();
+      int times = (1 << 30) / (LARGE_KEYS * LARGE_VALUE_BYTES) + 1;
+      var txn = TxnRequest.newBuilder().addAllSuccess(Collections.nCopies(times, all)).build();
+      assertThatThrownBy(() -> kv.txn(txn)).hasMessageContaining("reads the same keys too often");
 
       cluster.assertNoCrash();
     }

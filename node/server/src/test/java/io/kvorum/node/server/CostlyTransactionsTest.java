@@ -4,6 +4,7 @@ import static io.kvorum.node.server.Calls.bytes;
 import static io.kvorum.node.server.Calls.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.Compare;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RequestOp;
@@ -57,21 +58,42 @@ final class CostlyTransactionsTest {
       assertThat(Calls.get(node, "written")).isEmpty();
 
       // These read no large value.
-      assertThat(answer(node, reading(_ -> none.toBuilder()))).isEqualTo("OK");
-      assertThat(answer(node, comparing(exist))).isEqualTo("OK");
-      assertThat(answer(node, reading(_ -> all.toBuilder().setKeysOnly(true).setRevision(KEYS))))
-          .isEqualTo("OK");
-      assertThat(answer(node, reading(_ -> all.toBuilder().setCountOnly(true)))).isEqualTo("OK");
-
-      TxnRequest.Builder eachOnce =
-          reading(i ->
-              all.toBuilder()
-                  .setKey(bytes("k" + i))
-                  .setRangeEnd(bytes("k" + i + "/"))
-                  .setKeysOnly(true));
-      assertThat(answer(node, eachOnce)).isEqualTo("OK");
-      assertThat(answer(node, writing(eachOnce))).isEqualTo("OK");
+      List<TxnRequest.Builder> cheap =
+          List.of(
+              reading(_ -> none.toBuilder()),
+              comparing(exist),
+              reading(_ -> all.toBuilder().setKeysOnly(true).setRevision(KEYS)),
+              reading(_ -> all.toBuilder().setCountOnly(true)),
+              reading(i ->
+                  all.toBuilder()
+                      .setKey(bytes("k" + i))
+                      .setRangeEnd(bytes("k" + i + "/"))
+                      .setKeysOnly(true)));
+      for (TxnRequest.Builder txn : cheap) {
+        assertThat(answer(node, txn)).isEqualTo("OK");
+      }
+      for (TxnRequest.Builder txn : cheap) {
+        assertThat(answer(node, writing(txn))).isEqualTo("OK");
+      }
       assertThat(Calls.get(node, "written")).isEqualTo("yes");
+    }
+  }
+
+  @Test
+  void compactedRevision_isAnError_onlyInTheBranchThatIsTaken() {
+    try (var cluster = LocalCluster.started(directory, 1)) {
+      LocalCluster.Node node = cluster.node(1);
+      List.of("k", "k", "x").forEach(key -> Calls.put(node, key, "v"));
+      var _ =
+          node.kv()
+              .compact(CompactionRequest.newBuilder().setRevision(4).setPhysical(true).build());
+      var all = RangeRequest.newBuilder().setKey(bytes("k")).setRangeEnd(bytes("l"));
+      TxnRequest.Builder compacted = reading(i -> all.clone().setRevision(i == 5 ? 2 : 0));
+      var untaken = TxnRequest.newBuilder().addAllFailure(compacted.getSuccessList());
+
+      assertThat(answer(node, writing(compacted))).endsWith("required revision has been compacted");
+      assertThat(Calls.get(node, "written")).isEmpty();
+      assertThat(answer(node, writing(untaken))).isEqualTo("OK");
     }
   }
 

@@ -21,7 +21,6 @@ import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.Rows;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -130,11 +129,12 @@ final class ApplyCostTest {
   }
 
   private boolean isWithin(String... prefixes) {
-    var ranges = new TreeMap<Bytes, KeyRange>();
-    Stream.of(prefixes)
-        .map(Bytes::utf8)
-        .forEach(prefix -> ranges.put(prefix, new Tenant(prefix, 0).range()));
-    return MetaRows.allWithin(store.latest(), 1, ranges);
+    List<KeyRange> ranges =
+        Stream.of(prefixes).map(prefix -> new Tenant(Bytes.utf8(prefix), 0).range()).toList();
+    return MetaRows.allWithin(
+        store.latest(),
+        1,
+        key -> ranges.stream().filter(range -> range.wants(key)).findAny().orElse(null));
   }
 
   private AppliedBatch apply(Command command) {

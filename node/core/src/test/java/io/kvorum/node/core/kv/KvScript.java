@@ -138,7 +138,7 @@ public final class KvScript implements Golden.Interpreter {
   private String txn(String input) {
     Command.Txn txn = new TxnText(input).parse(0);
     if (txn.isReadOnly()) {
-      AuthRejection reason = Access.of(view.accounts(), identity()).readOnly(txn);
+      AuthRejection reason = Access.of(view.accounts(), identity()).keysOf(txn);
       if (reason != null) {
         return show(new Outcome.Unauthorized(reason));
       }

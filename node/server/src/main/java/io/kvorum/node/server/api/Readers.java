@@ -5,11 +5,13 @@ import io.kvorum.node.transport.limits.FairQueue;
 import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.limits.QueuedWork;
 import io.kvorum.node.transport.port.LoopRounds;
+import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.CallScope;
 import java.util.ArrayDeque;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /// Threads for reads and password checks, which must not run on an event loop. A [FairQueue] shares
@@ -27,7 +29,7 @@ public final class Readers implements AutoCloseable {
   private final Pool usual;
   private final Pool spare;
 
-  private record Read(Flow flow, QueuedWork queued, Runnable work) {}
+  private record Read(Flow flow, QueuedWork queued, Runnable work, Consumer<ApiError> onFailure) {}
 
   public Readers(String name, int count) {
     this(name, count, System::nanoTime, LoopRounds::threadCpuNanos);
@@ -42,12 +44,14 @@ public final class Readers implements AutoCloseable {
 
   /// Queues a read. It runs even if its call is cancelled, and must then end at once.
   ///
+  /// @param onFailure ends the call if the read throws; see [ReadFailures]
   /// @return false if the call is not admitted, or after [#close]
-  public boolean offer(CallScope call, long requestBytes, Runnable work) {
+  public boolean offer(
+      CallScope call, long requestBytes, Runnable work, Consumer<ApiError> onFailure) {
     QueuedWork queued = usual.threads.isShutdown() ? null : call.maybeQueue(requestBytes);
     if (queued != null) {
       Flow flow = call.flow();
-      (usual.isTakenByOthers(flow) ? spare : usual).add(new Read(flow, queued, work));
+      (usual.isTakenByOthers(flow) ? spare : usual).add(new Read(flow, queued, work, onFailure));
     }
     return queued != null;
   }
@@ -109,6 +113,8 @@ public final class Readers implements AutoCloseable {
       long cpuAtStart = cpuNanos.getAsLong();
       try (var _ = read.queued()) {
         read.work().run();
+      } catch (Throwable failure) {
+        read.onFailure().accept(ReadFailures.errorOf(failure));
       } finally {
         long limit = MAX_TIME_PER_CPU * (cpuNanos.getAsLong() - cpuAtStart);
         synchronized (this) {

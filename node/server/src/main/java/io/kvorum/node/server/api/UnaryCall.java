@@ -16,6 +16,7 @@ import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.ApiErrors;
 import io.kvorum.node.transport.rpc.CallScope;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// A pending unary call. It turns failures into errors; subclasses build the response.
@@ -29,6 +30,9 @@ public abstract class UnaryCall<T> extends PendingCall {
 
   /// Until when [#awaitFreshState] may find Raft full; 0 if it was not called.
   private long readDeadlineNanos;
+
+  /// Work can fail after it has responded, and gRPC throws if a call is ended twice.
+  private boolean hasEnded;
 
   /// @param client null if the call has not come by gRPC; the subclass then sends its response and
   ///   its errors
@@ -129,6 +133,7 @@ public abstract class UnaryCall<T> extends PendingCall {
   protected void respond(T response) {
     if (client != null && isOpen()) {
       client.onNext(response);
+      hasEnded = true;
       client.onCompleted();
     }
     memory.closeAfterWrite();
@@ -143,7 +148,8 @@ public abstract class UnaryCall<T> extends PendingCall {
 
   public void fail(ApiError error) {
     memory.close();
-    if (client != null && isOpen()) {
+    if (client != null && isOpen() && !hasEnded) {
+      hasEnded = true;
       client.onError(error.exception());
     }
   }
@@ -152,7 +158,13 @@ public abstract class UnaryCall<T> extends PendingCall {
   ///
   /// @param requestBytes the size of the request, if it can be large
   public boolean maybeQueue(Readers readers, long requestBytes, Runnable read) {
-    boolean queued = readers.offer(scope, requestBytes, read);
+    return maybeQueue(readers, requestBytes, read, this::fail);
+  }
+
+  /// The same for work that must clean up if it throws.
+  public boolean maybeQueue(
+      Readers readers, long requestBytes, Runnable read, Consumer<ApiError> onFailure) {
+    boolean queued = readers.offer(scope, requestBytes, read, onFailure);
     if (!queued) {
       fail(ApiError.TOO_MANY_REQUESTS);
     }

@@ -3,11 +3,15 @@ package io.kvorum.node.server.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Context;
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.Flow;
+import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.CallScope;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -15,15 +19,34 @@ import org.junit.jupiter.api.Test;
 
 final class ReadersTest {
   private final ClientMemory memory = new ClientMemory(4 << 20);
+  private final BlockingQueue<ApiError> failures = new LinkedBlockingQueue<>();
+
+  @Test
+  void failedRead_endsItsCall_andTheNextIsServed() throws InterruptedException {
+    var served = new CountDownLatch(1);
+    try (var readers = new Readers("reader-", 1)) {
+      offer(readers, "own", () -> Invariant.check(false, "planted"));
+      offer(
+          readers,
+          "own",
+          () -> {
+            throw new IllegalStateException("planted");
+          });
+      offer(readers, "own", served::countDown);
+
+      assertThat(served.await(2, TimeUnit.MINUTES)).isTrue();
+      assertThat(failures).containsExactly(ApiError.READ_FAILED, ApiError.READ_FAILED);
+    }
+  }
 
   @Test
   void endlessReadsOfOneTenant_leaveAThreadToAnother() throws InterruptedException {
     var end = new CompletableFuture<Boolean>();
     var served = new CountDownLatch(1);
     try (var readers = new Readers("reader-", 2)) {
-      while (readers.offer(of("loud"), 100_000, end::join)) {}
+      while (readers.offer(of("loud"), 100_000, end::join, failures::add)) {}
 
-      assertThat(readers.offer(of("quiet"), 100_000, served::countDown)).isTrue();
+      assertThat(readers.offer(of("quiet"), 100_000, served::countDown, failures::add)).isTrue();
       assertThat(served.await(2, TimeUnit.MINUTES)).isTrue();
     } finally {
       end.complete(true);
@@ -40,7 +63,7 @@ final class ReadersTest {
       try (var call = Context.current().withCancellation()) {
         var scope = CallScope.of(call, memory.own(), null);
         scope.setFlow(Flow.of("own"));
-        assertThat(readers.offer(scope, 0, freed::countDown)).isTrue();
+        assertThat(readers.offer(scope, 0, freed::countDown, failures::add)).isTrue();
       }
       turns.release();
       assertThat(freed.await(2, TimeUnit.MINUTES)).isTrue();
@@ -87,7 +110,7 @@ final class ReadersTest {
   }
 
   private void offer(Readers readers, String client, Runnable read) {
-    assertThat(readers.offer(callIn(Flow.of(client)), 0, read)).isTrue();
+    assertThat(readers.offer(callIn(Flow.of(client)), 0, read, failures::add)).isTrue();
   }
 
   private CallScope of(String user) {

@@ -16,6 +16,8 @@ import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
@@ -23,7 +25,11 @@ import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.DeleteRangeResponse;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.PutResponse;
+import io.kvorum.node.proto.etcd.RangeRequest;
+import io.kvorum.node.proto.etcd.RequestOp;
 import io.kvorum.node.proto.etcd.ResponseHeader;
+import io.kvorum.node.proto.etcd.TxnRequest;
+import io.kvorum.node.proto.etcd.TxnResponse;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.Readers;
 import io.kvorum.node.server.api.admission.WriteAdmission;
@@ -37,6 +43,7 @@ import io.kvorum.testkit.Await;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -49,7 +56,8 @@ final class WaitingKvCallsTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
   private static final int VALUE_BYTES = 100_000;
 
-  private final KvStateMachine kv = KvStateMachine.open(new MemoryStore());
+  private final MemoryStore store = new MemoryStore();
+  private final KvStateMachine kv = KvStateMachine.open(store);
   private final ClientMemory memory = new ClientMemory(4 << 20);
   private final Permit others = memory.own().permit();
   private final Readers readers = new Readers("test-", 1);
@@ -71,7 +79,7 @@ final class WaitingKvCallsTest {
                         ResponseHeader.newBuilder().setRevision((long) arguments[0]).build();
                     case "counters" -> new MemberCounters();
                     case "pageCounts" -> new PageCounts();
-                    case "slowReaders" -> readers;
+                    case "slowReaders", "diskReaders" -> readers;
                     case "submit" -> proposed.add((Request.Proposal) arguments[0]);
                     default -> throw new UnsupportedOperationException(method.getName());
                   });
@@ -213,6 +221,53 @@ final class WaitingKvCallsTest {
 
     assertThat(client.response.exceptionNow()).hasMessageContaining("the request was applied");
     assertThat(views).noneMatch(ReadView::maybeRetain);
+  }
+
+  /// On the event loop, on a reader, and in a dry run.
+  @Test
+  void readThatBreaksAnInvariant_endsOnlyItsCall() {
+    others.close();
+    fillKey();
+    KvStore.Batch batch = store.newBatch();
+    batch.delete(KvStore.Space.HISTORY, Rows.historyKey(2, 0));
+    store.write(batch);
+    var lost = RangeRequest.newBuilder().setKey(KEY).setRevision(2).setSerializable(true);
+    for (int reads : List.of(1, 100)) {
+      var client = new Client<TxnResponse>();
+      inCall(() -> service.txn(reading(lost, reads).build(), client));
+      assertFailsToRead(client);
+    }
+    TxnRequest.Builder writing = reading(lost.setRangeEnd(KEY.concat(KEY)), 5);
+    writing.addSuccessBuilder().getRequestPutBuilder().setKey(KEY);
+    var client = new Client<TxnResponse>();
+    inCall(() -> service.txn(writing.build(), client));
+
+    assertFailsToRead(client);
+    assertThat(proposed).isEmpty();
+    Await.until(
+        "all views are released",
+        Duration.ofMinutes(2),
+        () -> views.stream().noneMatch(WaitingKvCallsTest::isRetained));
+  }
+
+  private static boolean isRetained(ReadView view) {
+    boolean isRetained = view.maybeRetain();
+    if (isRetained) {
+      view.close();
+    }
+    return isRetained;
+  }
+
+  private static TxnRequest.Builder reading(RangeRequest.Builder range, int times) {
+    var read = RequestOp.newBuilder().setRequestRange(range).build();
+    return TxnRequest.newBuilder().addAllSuccess(Collections.nCopies(times, read));
+  }
+
+  private static void assertFailsToRead(Client<?> client) {
+    assertThat(client.response)
+        .failsWithin(Duration.ofMinutes(2))
+        .withThrowableThat()
+        .withMessageContaining("INTERNAL: kvorum: this member has failed to read");
   }
 
   private Client<PutResponse> swap() {

@@ -5,23 +5,30 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Status;
 import io.kvorum.node.config.AuditLevel;
 import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.apply.AppliedBatch;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.AuthCommand;
+import io.kvorum.node.core.kv.model.AuthRejection;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Compare;
+import io.kvorum.node.core.kv.model.Identity;
+import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.api.Readers;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.admission.WriteAdmission;
 import io.kvorum.node.server.api.audit.AuditLog;
@@ -33,24 +40,32 @@ import io.kvorum.node.transport.http.HttpCall;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.CallScope;
+import io.kvorum.node.transport.rpc.ClientIdentity;
 import io.kvorum.node.transport.rpc.Methods;
+import io.kvorum.testkit.Await;
 import java.lang.reflect.Proxy;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /// The test plays Raft, so it is in the package that answers calls.
 final class WriteAdmissionTest {
   private static final Command PUT = Command.Put.of(Bytes.utf8("k"), Bytes.utf8("v"));
 
-  private final List<Request.Proposal> proposed = new ArrayList<>();
+  private final List<Request.Proposal> proposed = new CopyOnWriteArrayList<>();
   private final List<ApiError> errors = new ArrayList<>();
   private final List<String> audited = new ArrayList<>();
   private final AuditLog audit = new AuditLog(AuditLevel.WRITES, audited::add);
   private final MemoryStore store = new MemoryStore();
+  @AutoClose private final Readers readers = new Readers("test-", 1);
   private final Backend member =
       (Backend)
           Proxy.newProxyInstance(
@@ -62,6 +77,7 @@ final class WriteAdmissionTest {
                     case "retainView" -> KvStateMachine.open(store).view();
                     case "counters" -> new MemberCounters();
                     case "memory" -> new ClientMemory(1 << 20);
+                    case "slowReaders" -> readers;
                     case "submit" -> proposed.add((Request.Proposal) arguments[0]);
                     default -> throw new UnsupportedOperationException(method.getName());
                   });
@@ -181,6 +197,46 @@ final class WriteAdmissionTest {
     var client = new HttpCall.Client(new InetSocketAddress(0), false, "alice", "");
     var call = HttpCall.of("PUT", "/", Map.of(), client);
     return AuditLog.scopeOf(audit, call, Methods.Audit.WRITE, member.memory().own());
+  }
+
+  /// A dry run would fail, because the history lacks the value.
+  @Test
+  void heavyTransactionWithoutPermission_readsNothing_evenIfThePermissionComesFirst() {
+    Bytes key = Bytes.utf8("k");
+    Stream.of(
+            Command.Put.of(key, Bytes.wrap(new byte[10_000])),
+            PUT,
+            new AuthCommand.UserAdd("root", "", true),
+            new AuthCommand.GrantRole("root", "root"),
+            new AuthCommand.UserAdd("u", "", true),
+            new AuthCommand.Enable())
+        .forEach(command -> apply(CommandCodec.encode(1, command)));
+    KvStore.Batch batch = store.newBatch();
+    batch.delete(KvStore.Space.HISTORY, Rows.historyKey(2, 0));
+    store.write(batch);
+    var operations = new ArrayList<Operation>(List.of(Command.Put.of(key, key)));
+    operations.addAll(Collections.nCopies(5, RangeQuery.of(key, Bytes.utf8("l")).withRevision(2)));
+    CallScope scope = CallScope.withoutCancellation(member.memory().own());
+    scope.setCredentials(
+        () -> new ClientIdentity.Known(new Identity("u", member.accounts().revision(), true)));
+
+    propose(scope, new Command.Txn(List.of(), operations, List.of()));
+    Await.until("it is proposed", Duration.ofMinutes(2), () -> !proposed.isEmpty());
+
+    byte[] entry = proposed.getFirst().command();
+    assertThat(apply(entry)).isEqualTo(new Outcome.Unauthorized(AuthRejection.PERMISSION_DENIED));
+    apply(
+        CommandCodec.encode(
+            1, new Command.OnBehalf(Identity.CLUSTER, new AuthCommand.GrantRole("u", "root"))));
+    assertThat(apply(entry)).isEqualTo(new Outcome.Unauthorized(AuthRejection.OLD_REVISION));
+  }
+
+  private Outcome apply(byte[] entry) {
+    KvStateMachine kv = KvStateMachine.open(store);
+    AppliedBatch applied =
+        kv.apply(List.of(new Committed.CommandEntry(kv.appliedIndex() + 1, 1, entry)));
+    applied.view().close();
+    return applied.outcomes().getFirst();
   }
 
   @Test

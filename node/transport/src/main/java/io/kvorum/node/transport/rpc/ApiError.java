@@ -69,6 +69,9 @@ public enum ApiError {
   TOO_MUCH_WORK(
       Protection.TRANSACTION_READS,
       "kvorum: the transaction reads the same keys too often, split it into smaller ones"),
+  READ_FAILED(
+      Status.Code.INTERNAL,
+      "kvorum: this member has failed to read for the request, which has had no effect; this is a bug, and the member's log has the cause"),
   DELETION_TOO_LARGE(
       Protection.DELETION_TOO_LARGE,
       "kvorum: the disk has no room for the history of this deletion, delete fewer keys at a time and compact"),

@@ -31,9 +31,9 @@ import io.kvorum.node.core.kv.store.TenantUsage;
 import io.kvorum.node.core.kv.v2.V2Store;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Applies the entries of one batch to a [Workspace], in order. A command's effect depends only on
@@ -240,7 +240,7 @@ final class CommandApplier implements Access.Leases {
   }
 
   @Override
-  public boolean allWithin(long lease, NavigableMap<Bytes, KeyRange> ranges) {
+  public boolean allWithin(long lease, Function<Bytes, @Nullable KeyRange> ranges) {
     workspace.commitAttachments(state);
     return MetaRows.allWithin(workspace.stored(), lease, ranges);
   }

@@ -219,33 +219,14 @@ final class TxnWrite {
 
   Outcome txn(Command.Txn txn) {
     TxnPath path = TxnPath.of(txn, workspace);
-    Outcome.Failure rejection = rejection(path);
+    var readable = new ReadableRevisions(before.compactRevision(), before.revision());
+    Outcome.Failure rejection = path.rejection(readable, this::rejectionInTxn);
     return rejection != null ? rejection : run(path).atRevision(revision());
   }
 
   /// Runs the rest of a partly written transaction, taking the same branches.
   void resume(Command.Txn txn) {
     run(TxnPath.of(txn, workspace.past(before.revision(), main)));
-  }
-
-  /// Finds an operation that would fail midway. It checks the state before the transaction, so
-  /// nothing is written yet.
-  private Outcome.@Nullable Failure rejection(TxnPath path) {
-    var readable = new ReadableRevisions(before.compactRevision(), before.revision());
-    Iterator<TxnPath> nested = path.nested().iterator();
-    for (Operation operation : path.branch()) {
-      Outcome.Failure rejection =
-          switch (operation) {
-            case RangeQuery range -> readable.rejectionInTxn(range.revision());
-            case Command.Put put -> rejectionInTxn(put);
-            case Command.DeleteRange _ -> null;
-            case Command.Txn _ -> rejection(nested.next());
-          };
-      if (rejection != null) {
-        return rejection;
-      }
-    }
-    return null;
   }
 
   private Outcome.TxnDone run(TxnPath path) {

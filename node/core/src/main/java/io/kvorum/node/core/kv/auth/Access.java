@@ -15,13 +15,10 @@ import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.model.V2Command;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -140,8 +137,10 @@ public final class Access {
   public interface Leases {
     Optional<Lease> lease(long id);
 
-    /// Whether all keys of a lease are in these disjoint ranges, which are mapped by their starts.
-    boolean allWithin(long lease, NavigableMap<Bytes, KeyRange> ranges);
+    /// Whether all keys of a lease are in a set.
+    ///
+    /// @param ranges returns a range of the set that has the key, or null
+    boolean allWithin(long lease, Function<Bytes, @Nullable KeyRange> ranges);
   }
 
   /// Keeps tenants apart. A lease without an owner belongs to the tenant that has its keys.
@@ -156,24 +155,25 @@ public final class Access {
     if (!lease.tenant().isEmpty() && !lease.isCopied()) {
       return keys(tenant.contains(lease.tenant()));
     }
+    KeyRange own = tenant.range();
     return keys(
-        leases.allWithin(id, Collections.emptyNavigableMap())
+        leases.allWithin(id, _ -> null)
             ? lease.mayBeOf(tenant)
-            : leases.allWithin(id, new TreeMap<>(Map.of(tenant.prefix(), tenant.range()))));
+            : leases.allWithin(id, key -> own.wants(key) ? own : null));
   }
 
   /// Requires read permission on every key of a lease.
   public @Nullable AuthRejection readAll(long lease, Leases leases) {
-    return all(lease, leases, grants.readable);
+    return all(lease, leases, grants::readableAround);
   }
 
   /// Requires write permission on every key of a lease.
   public @Nullable AuthRejection writeAll(long lease, Leases leases) {
-    return all(lease, leases, grants.writable);
+    return all(lease, leases, grants::writableAround);
   }
 
   private @Nullable AuthRejection all(
-      long lease, Leases leases, NavigableMap<Bytes, KeyRange> granted) {
+      long lease, Leases leases, Function<Bytes, @Nullable KeyRange> granted) {
     AuthRejection rejection = use(lease, leases);
     return rejection != null || isRoot ? rejection : keys(leases.allWithin(lease, granted));
   }
@@ -226,8 +226,8 @@ public final class Access {
     return read(query.range());
   }
 
-  /// Checks a read-only transaction.
-  public @Nullable AuthRejection readOnly(Command.Txn txn) {
+  /// Checks the keys that a transaction names. That is all that a read-only one needs.
+  public @Nullable AuthRejection keysOf(Command.Txn txn) {
     return transaction(txn, _ -> null);
   }
 

@@ -23,7 +23,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /// The users and roles at some log index, and whether auth is enabled. Immutable, so any thread may
@@ -54,9 +53,6 @@ public final class Accounts {
   /// The memory of a name or permission, in addition to its text.
   private static final long ITEM_BYTES = 128;
 
-  /// Many users may share a large role, and each combination with it is a copy.
-  private static final int MAX_CACHED_PERMISSIONS = 50_000;
-
   private static final Permission.Type[] TYPES = Permission.Type.values();
 
   private final Policy policy;
@@ -69,10 +65,11 @@ public final class Accounts {
   /// By prefix. No two overlap.
   private final NavigableMap<Bytes, Tenant> tenants = new TreeMap<>();
 
-  /// Caches the combined permissions of each list of roles.
-  private final Map<List<String>, Grants> grants = new ConcurrentHashMap<>();
+  /// The permissions by the name of a role and of a user, once they were needed. Nothing is
+  /// evicted, because their memory is in proportion to [#bytes].
+  private final Map<String, Grants> grantsOfRoles = new ConcurrentHashMap<>();
 
-  private final AtomicLong cachedPermissions = new AtomicLong();
+  private final Map<String, Grants> grantsOfUsers = new ConcurrentHashMap<>();
 
   /// Whether auth is enabled, and the auth revision.
   ///
@@ -177,28 +174,17 @@ public final class Accounts {
   }
 
   Grants grants(User user) {
-    Grants known = grants.get(user.roles());
+    Grants known = grantsOfUsers.get(user.name());
     if (known == null) {
-      List<Permission> permissions = permissions(user);
-      if (cachedPermissions.addAndGet(permissions.size()) > MAX_CACHED_PERMISSIONS) {
-        grants.clear();
-        cachedPermissions.set(0);
-      }
-      known = new Grants(permissions);
-      grants.put(user.roles(), known);
+      known = Grants.union(user.roles().stream().map(this::grantsOfRole).toList());
+      grantsOfUsers.put(user.name(), known);
     }
     return known;
   }
 
-  private List<Permission> permissions(User user) {
-    var permissions = new ArrayList<Permission>();
-    for (String name : user.roles()) {
-      AuthRole role = maybeRole(name);
-      if (role != null) {
-        permissions.addAll(role.permissions());
-      }
-    }
-    return permissions;
+  private Grants grantsOfRole(String name) {
+    return grantsOfRoles.computeIfAbsent(
+        name, _ -> role(name).map(role -> new Grants(role.permissions())).orElse(Grants.NONE));
   }
 
   /// Whether a command may make the accounts larger. One that revokes access does not, nor one that

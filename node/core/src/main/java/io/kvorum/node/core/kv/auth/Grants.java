@@ -4,23 +4,67 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.Permission;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
-/// The combined permissions of a user's roles: the keys it may read and the keys it may write.
+/// The permissions of a role, or of all roles of a user: the keys it may read and the keys it may
+/// write. Each is the union of some sets.
+///
+/// A user shares the sets of its large roles with their other users, and merges those of its small
+/// roles. So its memory grows only with the number of its roles, and a check searches few sets.
 final class Grants {
 
   static final Grants NONE = new Grants(List.of());
 
-  final NavigableMap<Bytes, KeyRange> readable;
-  final NavigableMap<Bytes, KeyRange> writable;
+  /// Copying this many references takes about the memory that a user is charged for one role.
+  private static final int MAX_MERGED_RANGES = 16;
 
+  private final List<KeyRanges> readable;
+  private final List<KeyRanges> writable;
+
+  /// Those of one role.
   Grants(List<Permission> permissions) {
-    readable = union(permissions, Permission.Type.READ);
-    writable = union(permissions, Permission.Type.WRITE);
+    this(
+        List.of(keys(permissions, Permission.Type.READ)),
+        List.of(keys(permissions, Permission.Type.WRITE)));
+  }
+
+  private Grants(List<KeyRanges> readable, List<KeyRanges> writable) {
+    this.readable = readable;
+    this.writable = writable;
+  }
+
+  private static KeyRanges keys(List<Permission> permissions, Permission.Type type) {
+    // An old etcd stores a permission without a start key, and it allows nothing there.
+    return new KeyRanges(
+        permissions.stream()
+            .filter(Permission::isValid)
+            .filter(each -> each.type() == type || each.type() == Permission.Type.READ_WRITE)
+            .map(Permission::range)
+            .toList());
+  }
+
+  static Grants union(List<Grants> roles) {
+    return roles.size() == 1
+        ? roles.getFirst()
+        : new Grants(union(roles, role -> role.readable), union(roles, role -> role.writable));
+  }
+
+  private static List<KeyRanges> union(List<Grants> roles, Function<Grants, List<KeyRanges>> sets) {
+    var all = new ArrayList<KeyRanges>();
+    var merged = new ArrayList<KeyRange>();
+    for (Grants role : roles) {
+      for (KeyRanges set : sets.apply(role)) {
+        if (set.ranges().size() > MAX_MERGED_RANGES) {
+          all.add(set);
+        } else {
+          merged.addAll(set.ranges());
+        }
+      }
+    }
+    all.addFirst(new KeyRanges(merged));
+    return List.copyOf(all);
   }
 
   boolean mayRead(KeyRange range) {
@@ -31,53 +75,35 @@ final class Grants {
     return covers(writable, range);
   }
 
-  /// Merges the overlapping and adjacent ranges of a type. The map's key is the range's start.
-  private static NavigableMap<Bytes, KeyRange> union(
-      List<Permission> permissions, Permission.Type type) {
-    var ranges = new ArrayList<KeyRange>();
-    for (Permission permission : permissions) {
-      // An old etcd stores a permission without a start key, and it allows nothing there.
-      if (permission.isValid()
-          && (permission.type() == type || permission.type() == Permission.Type.READ_WRITE)) {
-        ranges.add(permission.range());
-      }
-    }
-    ranges.sort(Comparator.comparing(KeyRange::start));
-    var union = new TreeMap<Bytes, KeyRange>();
-    for (KeyRange range : ranges) {
-      Map.Entry<Bytes, KeyRange> last = union.lastEntry();
-      if (last != null && touches(last.getValue(), range)) {
-        union.put(last.getKey(), joined(last.getValue(), range));
-      } else {
-        union.put(range.start(), range);
-      }
-    }
-    return union;
+  /// A readable range that has the key, if there is one.
+  @Nullable KeyRange readableAround(Bytes key) {
+    return around(readable, key);
   }
 
-  /// `first` must not start after `second`.
-  private static boolean touches(KeyRange first, KeyRange second) {
-    Bytes end = first.end();
-    return end == null || end.compareTo(second.start()) >= 0;
-  }
-
-  private static KeyRange joined(KeyRange first, KeyRange second) {
-    return reaches(first, second) ? first : new KeyRange(first.start(), second.end());
-  }
-
-  /// Whether `range` ends at or after the end of `other`.
-  private static boolean reaches(KeyRange range, KeyRange other) {
-    Bytes end = range.end();
-    Bytes otherEnd = other.end();
-    return end == null || (otherEnd != null && end.compareTo(otherEnd) >= 0);
+  /// A writable range that has the key, if there is one.
+  @Nullable KeyRange writableAround(Bytes key) {
+    return around(writable, key);
   }
 
   /// An empty range is treated as its start key.
-  private static boolean covers(NavigableMap<Bytes, KeyRange> union, KeyRange range) {
-    KeyRange wanted = range.isEmpty() ? KeyRange.single(range.start()) : range;
-    Map.Entry<Bytes, KeyRange> below = union.floorEntry(wanted.start());
-    return below != null
-        && below.getValue().wants(wanted.start())
-        && reaches(below.getValue(), wanted);
+  private static boolean covers(List<KeyRanges> sets, KeyRange range) {
+    for (Bytes from = range.start(); ; ) {
+      KeyRange found = around(sets, from);
+      Bytes end = found == null ? null : found.end();
+      if (found == null || end == null || found.reaches(range)) {
+        return found != null;
+      }
+      from = end;
+    }
+  }
+
+  private static @Nullable KeyRange around(List<KeyRanges> sets, Bytes key) {
+    for (int i = 0; i < sets.size(); i++) {
+      KeyRange found = sets.get(i).around(key);
+      if (found != null) {
+        return found;
+      }
+    }
+    return null;
   }
 }

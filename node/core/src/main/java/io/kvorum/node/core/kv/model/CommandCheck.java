@@ -180,18 +180,14 @@ public final class CommandCheck {
 
     private void addDelete(KeyRange range) {
       var before = deletes.floorEntry(range.start());
-      if (before != null && reachesEndOf(before.getValue(), range)) {
+      if (before != null && before.getValue().reaches(range)) {
         return;
       }
       var later = deletes.tailMap(range.start()).values().iterator();
-      while (later.hasNext() && reachesEndOf(range, later.next())) {
+      while (later.hasNext() && range.reaches(later.next())) {
         later.remove();
       }
       deletes.put(range.start(), range);
-    }
-
-    private static boolean reachesEndOf(KeyRange one, KeyRange other) {
-      return one.end() == null || (other.end() != null && one.end().compareTo(other.end()) >= 0);
     }
   }
 }

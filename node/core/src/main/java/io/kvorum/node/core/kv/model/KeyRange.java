@@ -44,6 +44,11 @@ public record KeyRange(Bytes start, @Nullable Bytes end) implements KeyFilter {
         && Arrays.equals(start.array(), 0, start.length(), end.array(), 0, start.length());
   }
 
+  /// Whether it ends at or after the end of the other.
+  public boolean reaches(KeyRange other) {
+    return end == null || (other.end != null && end.compareTo(other.end) >= 0);
+  }
+
   @Override
   public boolean wants(Bytes key) {
     return key.compareTo(start) >= 0 && (end == null || key.compareTo(end) < 0);

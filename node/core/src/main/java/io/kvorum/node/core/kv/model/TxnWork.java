@@ -66,7 +66,8 @@ public final class TxnWork {
   /// Visits every operation. A compare or a deletion is visited as the read of its keys.
   public static void forEach(Command.Txn txn, Consumer<Operation> visitor) {
     for (Compare compare : txn.compares()) {
-      visitor.accept(RangeQuery.of(compare.key(), compare.rangeEnd()));
+      boolean readsValues = compare.target() == Compare.Target.VALUE;
+      visitor.accept(readOf(compare.key(), compare.rangeEnd(), readsValues));
     }
     forEach(txn.success(), visitor);
     forEach(txn.failure(), visitor);
@@ -75,12 +76,17 @@ public final class TxnWork {
   private static void forEach(List<Operation> branch, Consumer<Operation> visitor) {
     for (Operation operation : branch) {
       visitor.accept(
-          operation instanceof Command.DeleteRange(Bytes key, Bytes rangeEnd, _)
-              ? RangeQuery.of(key, rangeEnd)
+          operation instanceof Command.DeleteRange(Bytes key, Bytes rangeEnd, boolean returnsValues)
+              ? readOf(key, rangeEnd, returnsValues)
               : operation);
       if (operation instanceof Command.Txn nested) {
         forEach(nested, visitor);
       }
     }
+  }
+
+  private static RangeQuery readOf(Bytes key, Bytes rangeEnd, boolean withValues) {
+    RangeQuery read = RangeQuery.of(key, rangeEnd);
+    return withValues ? read : read.withKeysOnly();
   }
 }

@@ -58,24 +58,6 @@ public final class RangeRead {
     return query.isInKeyOrder() && query.filter().isNone() ? page(revision, counts) : whole();
   }
 
-  /// A dry run: reads the rows that `answer` would read, and discards them.
-  static void dryRun(Keyspace keys, RangeQuery query) {
-    if (query.rangeEnd().isEmpty()) {
-      keys.get(query.key());
-      return;
-    }
-    long left = query.countOnly() ? 0 : query.endsAtLimit() ? query.limit() : Long.MAX_VALUE;
-    try (KeyWalk walk = keys.walk(query.range())) {
-      while (left > 0 && walk.next()) {
-        var _ = query.keysOnly() && query.isInKeyOrder() ? walk.head() : walk.stored();
-        left--;
-      }
-    }
-    if (left == 0) {
-      keys.count(query.range());
-    }
-  }
-
   private @Nullable RangeResult single() {
     StoredVersion stored =
         query.countOnly() || query.keysOnly() ? keys.head(query.key()) : keys.get(query.key());

@@ -69,7 +69,6 @@ public final class RangeScan {
         (long) ResponseBudget.OVERHEAD_BYTES + query.key().length() + query.rangeEnd().length())) {
       return new Outcome.ResponseTooLarge();
     }
-    Keyspace keys = keysIn.apply(view);
     if (query.countOnly()
         || query.range().isEmpty()
         || view.readable().rejection(query.revision()) != null) {
@@ -78,6 +77,7 @@ public final class RangeScan {
     if (!query.isInKeyOrder()) {
       return measureSorted(view, room);
     }
+    Keyspace keys = keysIn.apply(view);
     long left = query.limit() > 0 ? query.limit() : Long.MAX_VALUE;
     long walked = 0;
     try (KeyWalk walk = keys.walk(query.range())) {
@@ -86,7 +86,7 @@ public final class RangeScan {
         Bytes key = walk.key();
         StoredVersion head = walk.head();
         if (query.filter().passes(head.of(key)) && --left >= 0) {
-          count(key, head);
+          count(view, key, head);
         }
       }
     }
@@ -103,11 +103,16 @@ public final class RangeScan {
       return new Outcome.ResponseTooLarge();
     }
     sorted.addAll(first.inOrder());
-    sorted.forEach(found -> count(found.key(), found.head()));
+    sorted.forEach(found -> count(view, found.key(), found.head()));
     return new Outcome.Ranged(view.revision(), result);
   }
 
-  private void count(Bytes key, StoredVersion head) {
+  /// A value that measuring has not read counts against the read limit now, because a response that
+  /// has begun cannot be rejected.
+  private void count(ReadView view, Bytes key, StoredVersion head) {
+    if (head.lacksValue() && !query.keysOnly()) {
+      view.charge(1, head.valueLength());
+    }
     int bytes = KeyValueFormat.bytesSize(KeyValueFormat.size(key, head, valueLength(head)));
     remainingBytes += bytes;
     largestBytes = Math.max(largestBytes, bytes);

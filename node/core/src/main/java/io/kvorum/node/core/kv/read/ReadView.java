@@ -34,15 +34,14 @@ import io.kvorum.node.core.kv.v2.V2Store;
 import io.kvorum.node.core.kv.v2.V2View;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.TreeSet;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /// An immutable view of the state after one applied batch. Any number of threads may read it while
 /// writes continue.
@@ -147,13 +146,11 @@ public final class ReadView implements AutoCloseable, Access.Leases {
 
   /// Answers a range: as above, or `ResponseTooLarge`.
   public Outcome range(RangeQuery query, PageCounts counts, ResponseBudget room) {
-    Outcome.Failure rejection = readable().rejection(query.revision());
-    if (rejection != null) {
-      return rejection;
-    }
-    long read = revisionOf(query);
-    RangeResult result = RangeRead.answer(keysOf(read), query, read, counts, room);
-    return result == null ? new Outcome.ResponseTooLarge() : new Outcome.Ranged(revision(), result);
+    var kvs = new ArrayList<KeyValue>();
+    Outcome outcome = range(query, counts, room, kvs::add);
+    return outcome instanceof Outcome.Ranged(long revision, RangeResult found)
+        ? new Outcome.Ranged(revision, new RangeResult(kvs, found.more(), found.count()))
+        : outcome;
   }
 
   /// Answers a range as above, but passes its key-values to the sink. The result lists none.
@@ -201,35 +198,16 @@ public final class ReadView implements AutoCloseable, Access.Leases {
   /// Reads through a view with a transaction's read limit. Beyond it the outcome is `TooMuchWork`.
   Outcome withReadLimit(Command.Txn txn, Function<ReadView, Outcome> read) {
     try {
-      return read.apply(TxnWork.of(txn).isLightweight() ? this : through(meter()));
+      return read.apply(TxnWork.of(txn).isLightweight() ? this : metered());
     } catch (MeteredSnapshot.Exhausted _) {
       return new Outcome.TooMuchWork();
     }
   }
 
-  /// Whether a writing transaction would stay within the read limit on this state. This is slow,
-  /// because it performs the reads.
-  public boolean isWithinReadLimit(Command.Txn txn) {
-    MeteredSnapshot meter = meter();
-    ReadView metered = through(meter);
-    var touched = new TreeSet<Bytes>();
-    try {
-      TxnWork.forEach(
-          txn,
-          operation -> {
-            if (operation instanceof RangeQuery query) {
-              // A range also scans the keys that the transaction touched earlier.
-              meter.charge(
-                  touched.tailSet(query.key()).stream().takeWhile(query.range()::wants).count(), 0);
-              RangeRead.dryRun(metered.keysAt(query.revision()), query);
-              touched.add(query.key());
-            } else if (operation instanceof Command.Put put) {
-              touched.add(put.key());
-            }
-          });
-      return true;
-    } catch (MeteredSnapshot.Exhausted _) {
-      return false;
+  /// Counts work against the read limit, if this view has one, that no read of it shows.
+  void charge(long rows, long bytes) {
+    if (snapshot instanceof MeteredSnapshot meter) {
+      meter.charge(rows, bytes);
     }
   }
 
@@ -239,17 +217,10 @@ public final class ReadView implements AutoCloseable, Access.Leases {
     return new ReadView(snapshot.cached(), state, facts, present.counts(), present.recent());
   }
 
-  private MeteredSnapshot meter() {
-    return new MeteredSnapshot(snapshot, keys(), bytesInUse());
-  }
-
-  /// Returns this view with all its reads going through a wrapper. Do not close the result.
-  private ReadView through(KvStore.Snapshot wrapper) {
-    return new ReadView(wrapper, state, facts, present.counts(), RecentVersions.View.NONE);
-  }
-
-  private Keyspace keysAt(long asked) {
-    return asked > 0 ? past(Math.min(asked, revision())) : present;
+  /// Returns this view with a read limit. Do not close the result.
+  private ReadView metered() {
+    var meter = new MeteredSnapshot(snapshot, keys(), bytesInUse());
+    return new ReadView(meter, state, facts, present.counts(), RecentVersions.View.NONE);
   }
 
   /// Estimates the rows that the query scans, without reading any. A caller that must not block
@@ -404,7 +375,7 @@ public final class ReadView implements AutoCloseable, Access.Leases {
   }
 
   @Override
-  public boolean allWithin(long lease, NavigableMap<Bytes, KeyRange> ranges) {
+  public boolean allWithin(long lease, Function<Bytes, @Nullable KeyRange> ranges) {
     return MetaRows.allWithin(snapshot, lease, ranges);
   }
 

@@ -16,7 +16,7 @@ public record ReadableRevisions(long compactRevision, long currentRevision) {
 
   /// Like [#rejection], but in a transaction, where etcd does not treat a negative revision as the
   /// current one.
-  public Outcome.@Nullable Failure rejectionInTxn(long revision) {
+  Outcome.@Nullable Failure rejectionInTxn(long revision) {
     return revision == 0 ? null : outOfBounds(revision);
   }
 

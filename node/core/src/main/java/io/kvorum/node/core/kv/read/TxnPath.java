@@ -4,9 +4,13 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Compare;
 import io.kvorum.node.core.kv.model.Operation;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The branches that a transaction takes: its own, and those of the transactions nested in it.
@@ -27,6 +31,27 @@ public record TxnPath(boolean succeeded, List<Operation> branch, List<TxnPath> n
       }
     }
     return new TxnPath(succeeded, branch, nested);
+  }
+
+  /// Finds the first operation on this path that must fail, before any of them runs.
+  ///
+  /// @param puts returns why a put must fail, or null
+  public Outcome.@Nullable Failure rejection(
+      ReadableRevisions readable, Function<Command.Put, Outcome.@Nullable Failure> puts) {
+    Iterator<TxnPath> inner = nested.iterator();
+    for (Operation operation : branch) {
+      Outcome.Failure rejection =
+          switch (operation) {
+            case RangeQuery range -> readable.rejectionInTxn(range.revision());
+            case Command.Put put -> puts.apply(put);
+            case Command.DeleteRange _ -> null;
+            case Command.Txn _ -> inner.next().rejection(readable, puts);
+          };
+      if (rejection != null) {
+        return rejection;
+      }
+    }
+    return null;
   }
 
   private static boolean holds(List<Compare> compares, Keyspace keys) {

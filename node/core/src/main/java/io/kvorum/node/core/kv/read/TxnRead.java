@@ -15,28 +15,12 @@ record TxnRead(ReadView view, BiFunction<ReadView, RangeQuery, Outcome> ranges) 
 
   Outcome answer(Command.Txn txn) {
     TxnPath path = TxnPath.of(txn, view.present());
-    Outcome.Failure rejection = rejection(path);
+    Outcome.Failure rejection = path.rejection(view.readable(), _ -> null);
     if (rejection != null) {
       return rejection;
     }
     Outcome.TxnDone done = read(path);
     return done == null ? new Outcome.ResponseTooLarge() : done.atRevision(view.revision());
-  }
-
-  private Outcome.@Nullable Failure rejection(TxnPath path) {
-    var nested = path.nested().iterator();
-    for (Operation operation : path.branch()) {
-      Outcome.Failure rejection =
-          switch (operation) {
-            case RangeQuery range -> view.readable().rejectionInTxn(range.revision());
-            case Command.Txn _ -> rejection(nested.next());
-            case Command.Put _, Command.DeleteRange _ -> throw writes();
-          };
-      if (rejection != null) {
-        return rejection;
-      }
-    }
-    return null;
   }
 
   /// Returns null if the responses do not fit in the budget.

@@ -10,9 +10,10 @@ import io.kvorum.node.core.kv.model.NamedRecord;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableMap;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// Reads the rows other than keys: leases, alarms and named records.
 public final class MetaRows {
@@ -73,17 +74,18 @@ public final class MetaRows {
     return true;
   }
 
-  /// Whether all keys of a lease are in the disjoint ranges. It reads one key of each range.
+  /// Whether all keys of a lease are in a set. It reads one key of each range.
+  ///
+  /// @param ranges returns a range of the set that has the key, or null
   public static boolean allWithin(
-      KvStore.Reader reader, long id, NavigableMap<Bytes, KeyRange> ranges) {
+      KvStore.Reader reader, long id, Function<Bytes, @Nullable KeyRange> ranges) {
     try (KvStore.Cursor cursor = attachments(reader, id, Bytes.EMPTY)) {
       for (boolean found = cursor.next(); found; ) {
-        Bytes key = Rows.attachedKey(cursor.key());
-        var below = ranges.floorEntry(key);
-        if (below == null || !below.getValue().wants(key)) {
+        KeyRange around = ranges.apply(Rows.attachedKey(cursor.key()));
+        if (around == null) {
           return false;
         }
-        Bytes end = below.getValue().end();
+        Bytes end = around.end();
         found = end != null && cursor.seek(Rows.attachment(id, end));
       }
     }

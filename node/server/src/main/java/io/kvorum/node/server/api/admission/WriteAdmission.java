@@ -2,6 +2,7 @@ package io.kvorum.node.server.api.admission;
 
 import io.grpc.Status;
 import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.ArchiveCommand;
@@ -17,7 +18,7 @@ import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.kv.model.TxnWork;
 import io.kvorum.node.core.kv.model.V2Command;
 import io.kvorum.node.core.kv.read.ReadView;
-import io.kvorum.node.core.kv.store.WouldWaitException;
+import io.kvorum.node.core.kv.read.TxnDryRun;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
@@ -36,6 +37,7 @@ import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.QueuedWork;
 import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.rpc.ApiError;
+import io.kvorum.node.transport.rpc.ApiErrors;
 import io.kvorum.node.transport.rpc.CallAudit;
 import io.kvorum.node.transport.rpc.ClientIdentity;
 import java.util.ArrayList;
@@ -89,7 +91,7 @@ public final class WriteAdmission {
   private enum State {
     /// Its caller, its size and the free space are checked.
     CHECKING,
-    /// It waits for a reader thread, for a [DryRun] or because its cost needs the disk.
+    /// It waits for a reader thread, for a [TxnDryRun] or because its cost needs the disk.
     MEASURING,
     /// It waits for its turn in the [WriteScheduler].
     QUEUED,
@@ -245,7 +247,7 @@ public final class WriteAdmission {
       rejection = rejection == null ? encode(command) : rejection;
       if (rejection != null) {
         fail(rejection);
-      } else if (DryRun.isNeeded(inner(command))) {
+      } else if (inner(command) instanceof Command.Txn txn && TxnDryRun.isNeeded(txn)) {
         measureOn(backend.slowReaders());
       } else if (!space.mustCharge(inner(command)) && maybeEstimate(inner(command))) {
         enqueue();
@@ -292,7 +294,9 @@ public final class WriteAdmission {
       try (ReadView view = backend.retainView()) {
         estimate(command, view);
         return true;
-      } catch (WouldWaitException _) {
+      } catch (RuntimeException | Invariant.Violation _) {
+        // Usually the read would wait. Any other failure happens again on the reader, and ends the
+        // call.
         return false;
       }
     }
@@ -304,7 +308,7 @@ public final class WriteAdmission {
 
     private void measureOn(Readers readers) {
       enter(State.MEASURING);
-      if (!call.maybeQueue(readers, entry.length, this::measure)) {
+      if (!call.maybeQueue(readers, entry.length, this::measure, this::failMeasuring)) {
         enter(State.ANSWERED);
       }
     }
@@ -313,29 +317,55 @@ public final class WriteAdmission {
       if (maybeAbandon()) {
         return;
       }
-      Command named = CommandCodec.decode(entry);
-      Command command = inner(named);
+      ApiError rejection;
       try (ReadView view = backend.retainView()) {
-        // Permissions are checked later. This only keeps callers from taking others' time or room.
-        boolean isCharged = space.mustCharge(command);
-        ApiError rejection =
-            named instanceof Command.OnBehalf(Identity user, _)
-                ? new ClientIdentity.Known(user)
-                    .rejection(
-                        view.accounts(),
-                        access -> isCharged ? access.command(command, view) : access.anyUser())
-                : null;
-        if (rejection != null) {
-          fail(rejection);
-        } else if (DryRun.isTooMuchWork(command, view)) {
-          fail(ApiError.TOO_MUCH_WORK);
-        } else if (isCharged && !space.maybeCharge(group(), command, view)) {
-          fail(ApiError.DELETION_TOO_LARGE);
-        } else {
-          estimate(command, view);
-          enqueueIfOpen();
+        rejection = measure(CommandCodec.decode(entry), view);
+      }
+      if (rejection == null) {
+        enqueueIfOpen();
+      } else {
+        fail(rejection);
+      }
+    }
+
+    private void failMeasuring(ApiError error) {
+      Invariant.check(state == State.MEASURING, "of a write, only the reads may fail", state);
+      fail(error);
+    }
+
+    /// Estimates the write's cost, or returns why it is rejected.
+    private @Nullable ApiError measure(Command named, ReadView view) {
+      Command command = inner(named);
+      Identity user =
+          named instanceof Command.OnBehalf(Identity caller, _) ? caller : Identity.CLUSTER;
+      Access access = Access.of(view.accounts(), user);
+      // Permissions are checked later. This only keeps callers from taking others' time or room.
+      boolean isCharged = space.mustCharge(command);
+      AuthRejection denial = isCharged ? access.command(command, view) : access.anyUser();
+      if (denial != null) {
+        return ApiErrors.of(denial);
+      }
+      if (command instanceof Command.Txn txn && TxnDryRun.isNeeded(txn)) {
+        if (access.keysOf(txn) != null) {
+          bindTo(view.accounts(), user, txn);
+        } else if (TxnDryRun.isTooMuchWork(txn, view)) {
+          return ApiError.TOO_MUCH_WORK;
         }
       }
+      if (isCharged && !space.maybeCharge(group(), command, view)) {
+        return ApiError.DELETION_TOO_LARGE;
+      }
+      estimate(command, view);
+      return null;
+    }
+
+    /// A dry run must not read what its caller may not, because its duration tells about those
+    /// keys. But this member may not have applied a new permission yet. So the transaction is
+    /// proposed in a form that cannot run: these accounts deny it, and later ones tell its client
+    /// to try again, as etcd's do.
+    private void bindTo(Accounts denying, Identity user, Command.Txn txn) {
+      var bound = new Identity(user.user(), Math.min(user.authRevision(), denying.revision()));
+      entry = CommandCodec.encode(CommandCodec.requestId(entry), new Command.OnBehalf(bound, txn));
     }
 
     private void enqueueIfOpen() {

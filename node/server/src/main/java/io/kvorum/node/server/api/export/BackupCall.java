@@ -2,6 +2,7 @@ package io.kvorum.node.server.api.export;
 
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.ConnectionMemory;
@@ -99,7 +100,7 @@ final class BackupCall<T> {
     } catch (ReaderGoneException gone) {
       LOG.info("a backup was not completed: {}", gone.getMessage());
       fail(Status.DEADLINE_EXCEEDED, String.valueOf(gone.getMessage()));
-    } catch (RuntimeException failure) {
+    } catch (RuntimeException | Invariant.Violation failure) {
       LOG.warn("a backup could not be sent", failure);
       fail(Status.INTERNAL, "the backup failed");
     } finally {

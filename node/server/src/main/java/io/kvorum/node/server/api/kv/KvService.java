@@ -227,7 +227,7 @@ public final class KvService implements BindableService {
 
           @Override
           protected @Nullable AuthRejection rejection(Access access, ReadView view) {
-            return access.readOnly(kept.get());
+            return access.keysOf(kept.get());
           }
 
           @Override

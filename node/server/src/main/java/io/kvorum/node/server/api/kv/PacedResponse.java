@@ -117,7 +117,7 @@ final class PacedResponse {
 
   private void queueRead() {
     unsentChunks++;
-    if (!call.maybeQueue(call.backend.slowReaders(), 0, this::read)) {
+    if (!call.maybeQueue(call.backend.slowReaders(), 0, this::read, this::fail)) {
       end();
     }
   }
@@ -162,15 +162,18 @@ final class PacedResponse {
         });
       } else {
         Protection.SLOW_CLIENT.record(call.flow(), "the rest of its response is compacted");
-        ApiError error = ApiErrors.of(new Outcome.RevisionCompacted(from.compactRevision()));
-        connection.execute(() -> {
-          end();
-          call.fail(error);
-        });
+        fail(ApiErrors.of(new Outcome.RevisionCompacted(from.compactRevision())));
       }
     } finally {
       chunk.release();
     }
+  }
+
+  private void fail(ApiError error) {
+    connection.execute(() -> {
+      end();
+      call.fail(error);
+    });
   }
 
   /// Gives back all that it holds.

@@ -11,6 +11,7 @@ import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.WouldWaitException;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.api.ReadFailures;
 import io.kvorum.node.server.api.Readers;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.transport.internals.CurrentExecutor;
@@ -199,6 +200,8 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
         Readers readers = next == Place.DISK_READER ? backend.diskReaders() : backend.slowReaders();
         moved = maybeQueue(readers, requestBytes(), () -> serve(next, view));
       }
+    } catch (Throwable failure) {
+      fail(ReadFailures.errorOf(failure));
     } finally {
       if (!moved) {
         view.close();

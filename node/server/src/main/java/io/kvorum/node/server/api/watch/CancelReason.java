@@ -48,6 +48,11 @@ enum CancelReason {
     return new Text(format.formatted(details));
   }
 
+  /// The reason of a running watch whose history could not be read.
+  static Text failed(ApiError error) {
+    return new Text(error.text());
+  }
+
   static Text denied(ApiError rejection) {
     Status status = rejection.status();
     String code =

@@ -5,12 +5,13 @@ import io.kvorum.node.core.kv.model.EventQuery;
 import io.kvorum.node.core.kv.model.KeyFilter;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.server.api.ReadFailures;
 import io.kvorum.node.server.api.watch.Watcher.Place;
+import io.kvorum.node.transport.rpc.ApiError;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
-import java.util.function.Consumer;
 
 /// Brings watchers that are behind up to date, by reading history from the store.
 ///
@@ -30,7 +31,6 @@ final class CatchUp {
   private final EventQuery.Bounds bounds;
   private final Executor readers;
   private final Executor hub;
-  private final Consumer<Throwable> onFailure;
   private boolean reading;
 
   /// The hub's revision when the last read began.
@@ -58,15 +58,13 @@ final class CatchUp {
       WatchSource source,
       EventQuery.Bounds bounds,
       Executor readers,
-      Executor hub,
-      Consumer<Throwable> onFailure) {
+      Executor hub) {
     this.watchers = watchers;
     this.oversizedDelivery = oversizedDelivery;
     this.source = source;
     this.bounds = bounds;
     this.readers = readers;
     this.hub = hub;
-    this.onFailure = onFailure;
   }
 
   /// The first revision that the running read may miss, or `Long.MAX_VALUE` if none is running.
@@ -176,11 +174,24 @@ final class CatchUp {
                 view.compactRevision(),
                 view.events(range.query(filter, bounds, view.revision())));
         hub.execute(() -> take(page));
-      } catch (RuntimeException failure) {
-        // Without its events, a watcher would silently wait forever.
-        onFailure.accept(failure);
+      } catch (Throwable failure) {
+        ApiError error = ReadFailures.errorOf(failure);
+        // A member that stops ends the streams, and their clients resume elsewhere.
+        if (error != ApiError.STOPPED) {
+          hub.execute(() -> cancel(chosen, error));
+        }
       }
     });
+  }
+
+  /// Without its events, a watcher would silently wait forever.
+  private void cancel(List<Watcher> unserved, ApiError error) {
+    reading = false;
+    for (Watcher watcher : unserved) {
+      if (watcher.place() == Place.READING) {
+        watchers.cancelAsCompacted(watcher, watcher.next(), CancelReason.failed(error));
+      }
+    }
   }
 
   private void take(Page page) {

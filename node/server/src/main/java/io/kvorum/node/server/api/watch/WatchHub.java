@@ -101,8 +101,7 @@ public final class WatchHub implements StateObserver {
     cacheCatchUp = new CacheCatchUp(watchers, source);
     // A watcher gets a page at once. Its connection would be closed for one that does not fit.
     var page = EventQuery.Bounds.DEFAULT.within(settings.memory().capacity() / 3);
-    catchUp =
-        new CatchUp(watchers, oversizedDelivery, source, page, readers, this::postPage, onFailure);
+    catchUp = new CatchUp(watchers, oversizedDelivery, source, page, readers, this::postPage);
     progress = new ProgressNotifier(watchers, responses, source, settings.progressNanos());
     live = new LiveEvents(watchers, responses, progress);
     requests = new WatchRequests(watchers, responses, source, progress, settings.watcherBytes());

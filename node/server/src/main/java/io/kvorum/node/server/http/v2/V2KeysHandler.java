@@ -264,7 +264,8 @@ final class V2KeysHandler extends BufferedBody {
                     memory.await(
                         text.length(), () -> get(get), () -> internal(ApiError.TOO_MANY_REQUESTS));
                   }
-                });
+                },
+                error -> inTurn(() -> internal(error)));
     if (!offered) {
       internal(ApiError.TOO_MANY_REQUESTS);
     }

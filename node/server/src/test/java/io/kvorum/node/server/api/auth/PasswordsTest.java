@@ -27,7 +27,7 @@ final class PasswordsTest {
   private void offer(Readers threads, Flow flow, Runnable work) {
     var call = CallScope.withoutCancellation(memory.own());
     call.setFlow(flow);
-    assertThat(threads.offer(call, 0, work)).isTrue();
+    assertThat(threads.offer(call, 0, work, _ -> {})).isTrue();
   }
 
   private void crowd(Passwords passwords, int connections) {

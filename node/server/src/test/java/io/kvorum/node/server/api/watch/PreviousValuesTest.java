@@ -58,6 +58,24 @@ final class PreviousValuesTest {
     assertThat(previousSizes()).containsExactly(LARGE.length());
   }
 
+  @Test
+  void previousValueThatCannotBeRead_endsOnlyItsWatcher() {
+    hub.put("k", LARGE);
+    hub.put("k");
+    hub.lose(2);
+    watchPrevious(3);
+    hub.settle();
+    var other = hub.new Client();
+    other.watch("other", "", 3);
+    hub.put("other");
+    hub.settle();
+
+    assertThat(client.responses.getLast())
+        .matches(end -> end.getCanceled() && end.getCompactRevision() == 3)
+        .matches(end -> end.getCancelReason().contains("has failed to read"));
+    assertThat(other.responses.getLast().getEventsCount()).isOne();
+  }
+
   private void watchPrevious(long from) {
     var options = new Watcher.Options(KeyRange.single(KEY), false, false, true, false, false);
     hub.hub.create(

@@ -13,6 +13,8 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.server.status.MemberCounters;
@@ -125,6 +127,15 @@ final class WatchHubFixture implements WatchSource {
     while (compaction.step(1_000)) {
       // More is to be removed.
     }
+    view.close();
+    view = kv.view();
+  }
+
+  /// Takes a change out of the history, so that a read of it as a previous version fails.
+  void lose(long revision) {
+    KvStore.Batch batch = store.newBatch();
+    batch.delete(KvStore.Space.HISTORY, Rows.historyKey(revision, 0));
+    store.write(batch);
     view.close();
     view = kv.view();
   }
