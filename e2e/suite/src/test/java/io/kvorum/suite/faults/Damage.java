@@ -5,6 +5,7 @@ import java.io.RandomAccessFile;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardOpenOption;
@@ -129,6 +130,8 @@ final class Damage {
           var permissions =
               PosixFilePermissions.asFileAttribute(Files.getPosixFilePermissions(file));
           Files.createDirectories(target, permissions);
+        } else if (Files.isSymbolicLink(file)) {
+          Files.copy(file, target, LinkOption.NOFOLLOW_LINKS);
         } else {
           copyWithoutZeroes(file, target);
         }

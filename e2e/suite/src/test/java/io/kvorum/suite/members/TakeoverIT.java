@@ -7,6 +7,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -92,8 +95,12 @@ final class TakeoverIT {
       Files.move(
           data.resolve("member"),
           Files.createDirectory(data.resolve("takeover")).resolve("member"));
+      Files.createDirectory(data.resolve(".touch"));
+      assertEtcdFails(data, ".touch");
       assertThat(cluster.start().succeed("get", "key")).isEqualTo("key\n0\n");
       member.close();
+      assertThat(data.toFile().list()).containsExactlyInAnyOrder("member", "member.etcd");
+      assertEtcdFails(data, "member/snap");
 
       // The original is never read again: it is older than what clients have seen.
       Files.move(data.resolve("member"), directory.resolve("deleted"));
@@ -116,6 +123,87 @@ final class TakeoverIT {
             .contains("etcdctl snapshot save", "etcdutl snapshot restore");
         assertThat(data.toFile().list()).containsExactly("member");
       }
+    }
+  }
+
+  @Test
+  void etcd_failsOnOurDirectories_andChangesNothing() throws IOException {
+    Path backup = directory.resolve("ours.db");
+    String log = "--wal-dir=" + directory.resolve("log");
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 1)) {
+      Path data = cluster.member(0).dataDirectory();
+      cluster.start(log).succeed("put", "key", "0");
+      cluster.succeed("snapshot", "save", backup.toString());
+      cluster.member(0).program().kill();
+      assertEtcdFails(data, "member/snap", log);
+
+      // As 0.1.0 leaves it.
+      Files.delete(data.resolve("member/snap"));
+      assertThat(cluster.start(log).succeed("get", "key")).isEqualTo("key\n0\n");
+      cluster.member(0).close();
+      assertEtcdFails(data, "member/snap", log);
+    }
+    Path restored = directory.resolve("restored");
+    printed(etcdutl("snapshot", "restore", backup.toString(), "--data-dir=" + restored));
+    assertEtcdFails(restored, "member/snap");
+  }
+
+  @Test
+  void ourDirectory_thatEtcdHasRunOn_opensWithoutTheFilesOfEtcd() throws IOException {
+    Path home = Files.createDirectory(directory.resolve("etcd"));
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 1);
+        var etcd = new MemberCluster(Product.ETCD, home, 1)) {
+      MemberProcess member = cluster.member(0);
+      Path wal = member.dataDirectory().resolve("member/wal");
+      Path snap = member.dataDirectory().resolve("member/snap");
+      cluster.start().succeed("put", "key", "0");
+      member.close();
+      Files.deleteIfExists(snap);
+      etcd.start("--data-dir=" + member.dataDirectory()).member(0).close();
+
+      member.start(cluster.initialCluster(), "new");
+      assertThat(member.program().awaitExit(BOUND)).isEqualTo(1);
+      assertThat(member.program().errors())
+          .contains("is Kvorum's", "move " + wal + " and " + snap + " out of")
+          .doesNotContain("snapshot restore");
+      Files.move(wal, home.resolve("wal"));
+      Files.move(snap, home.resolve("snap"));
+      assertThat(cluster.start().succeed("get", "key")).isEqualTo("key\n0\n");
+    }
+  }
+
+  /// A takeover would offer the member's data for deletion, as `member.etcd`.
+  @Test
+  void restoredFiles_besideOurData_areNotTakenOver() throws IOException {
+    Path backup = backupOfEtcd();
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 1)) {
+      MemberProcess member = cluster.member(0);
+      restoreWithEtcd(backup, cluster, member);
+      Files.createFile(member.dataDirectory().resolve("member/IDENTITY"));
+      member.start(cluster.initialCluster(), "new");
+      assertThat(member.program().awaitExit(Duration.ofSeconds(45))).isEqualTo(1);
+      assertThat(member.program().errors()).contains("is Kvorum's");
+      assertThat(member.dataDirectory().toFile().list()).containsExactly("member");
+    }
+  }
+
+  private void assertEtcdFails(Path data, String cause, String... more) throws IOException {
+    List<String> before = files();
+    for (Product product : List.of(Product.ETCD, Product.OLD_ETCD)) {
+      try (var etcd = new MemberProcess(product, "intruder", data)) {
+        var flags = new ArrayList<>(List.of(more));
+        flags.add("--data-dir=" + data);
+        etcd.start(etcd.name() + "=" + etcd.peerUrl(), "new", flags.toArray(String[]::new));
+        assertThat(etcd.program().awaitExit(Duration.ofSeconds(30))).isEqualTo(1);
+        assertThat(etcd.program().errors()).contains(data.resolve(cause).toString());
+      }
+    }
+    assertThat(files()).isEqualTo(before);
+  }
+
+  private List<String> files() throws IOException {
+    try (Stream<Path> files = Files.walk(directory)) {
+      return files.map(file -> file + " " + file.toFile().length()).sorted().toList();
     }
   }
 

@@ -27,6 +27,7 @@ import org.slf4j.LoggerFactory;
 /// <data-dir>/member/REMOVED    exists once the member was removed from its cluster
 /// <data-dir>/member/DAMAGED    exists once the member has found damage
 /// <data-dir>/member/RESERVE    space for a member whose disk is full
+/// <data-dir>/member/snap       a link that makes etcd fail here
 /// <data-dir>/member/log/       segments (or --wal-dir)
 /// <data-dir>/member/state/     RocksDB
 /// <data-dir>/member/received/  files of an incoming snapshot
@@ -67,7 +68,7 @@ public final class DataDirectory implements AutoCloseable {
   static DataDirectory open(Path dataDirectory, Path logDirectory, Consumer<DataDirectory> check) {
     Path member = dataDirectory.resolve("member");
     try {
-      rejectForeign(dataDirectory, logDirectory);
+      EtcdExclusion.rejectEtcdData(dataDirectory, logDirectory);
       createPrivate(dataDirectory);
       createPrivate(member);
       createPrivate(logDirectory);
@@ -206,6 +207,7 @@ public final class DataDirectory implements AutoCloseable {
       AtomicFile.write(member.resolve("FORMAT"), FORMAT + "\n");
     }
     checkFormat(member);
+    EtcdExclusion.excludeEtcd(member);
     createPrivate(directories.state());
     createPrivate(directories.received());
   }
@@ -259,22 +261,6 @@ public final class DataDirectory implements AutoCloseable {
               + ", but this version supports formats up to "
               + FORMAT
               + ": run a newer version");
-    }
-  }
-
-  /// Rejects an etcd data directory. The directory names overlap, but the formats are incompatible.
-  static void rejectForeign(Path dataDirectory, Path logDirectory) {
-    Path member = dataDirectory.resolve("member");
-    for (Path foreign :
-        List.of(member.resolve("wal"), member.resolve("snap"), dataDirectory.resolve("proxy"))) {
-      if (Files.exists(foreign) && !foreign.equals(logDirectory)) {
-        throw StartFailure.configuration(
-            ("the data directory %s contains etcd's data (%s), which Kvorum cannot open:"
-                    + " start etcd on it again and run 'etcdctl snapshot save backup.db'; then move the directory away and run"
-                    + " 'etcdutl snapshot restore backup.db --data-dir %1$s' with this member's --name, --initial-cluster and"
-                    + " --initial-advertise-peer-urls; or copy the running etcd with 'kvorum ctl migrate'")
-                .formatted(dataDirectory, foreign));
-      }
     }
   }
 

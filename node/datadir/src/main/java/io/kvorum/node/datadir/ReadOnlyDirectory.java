@@ -26,7 +26,7 @@ public final class ReadOnlyDirectory {
   public static Optional<ReadOnlyDirectory> find(Path dataDirectory, Path logDirectory) {
     Path member = dataDirectory.resolve("member");
     DataDirectory.Directories directories = DataDirectory.directories(member, logDirectory);
-    DataDirectory.rejectForeign(dataDirectory, logDirectory);
+    EtcdExclusion.rejectEtcdData(dataDirectory, logDirectory);
     try {
       // Unlike `Files.exists`, this tells a missing permission from a missing file.
       member.getFileSystem().provider().checkAccess(member.resolve("IDENTITY"));

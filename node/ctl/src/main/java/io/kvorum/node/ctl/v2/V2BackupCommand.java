@@ -8,6 +8,7 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardCopyOption;
@@ -117,8 +118,11 @@ final class V2BackupCommand {
           @Override
           public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
               throws IOException {
-            if (!file.endsWith(LOCK)) {
-              Path copied = to.resolve(from.relativize(file));
+            Path copied = to.resolve(from.relativize(file));
+            if (attributes.isSymbolicLink() && !Files.exists(file)) {
+              // The link that keeps etcd from starting on the data.
+              Files.copy(file, copied, LinkOption.NOFOLLOW_LINKS);
+            } else if (!file.endsWith(LOCK)) {
               Files.copy(file, copied, StandardCopyOption.COPY_ATTRIBUTES);
               sync(copied);
             }

@@ -80,7 +80,7 @@ final class InspectionTest {
     assertThat(data).doesNotExist();
     DataDirectory.open(data, data.resolve("member/log")).close();
     rejected(data, "NoData", "no member has stored data");
-    Files.createDirectory(data.resolve("member/snap"));
+    Files.createDirectory(data.resolve("member/wal"));
     rejected(data, "InvalidArgument", "contains etcd's data");
   }
 

@@ -9,6 +9,7 @@ import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.net.json.JsonTrees;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.Map;
@@ -65,8 +66,9 @@ public record OfflineRun(ObjectNode result) {
     var found = new TreeMap<Path, String>();
     try (Stream<Path> paths = Files.walk(tree)) {
       for (Path path : paths.toList()) {
-        String content = Files.isDirectory(path) ? "" : sha256(path);
-        found.put(path, Files.getAttribute(path, "unix:ctime") + content);
+        String content = Files.isRegularFile(path) ? sha256(path) : "";
+        found.put(
+            path, Files.getAttribute(path, "unix:ctime", LinkOption.NOFOLLOW_LINKS) + content);
       }
     }
     return found;

@@ -28,6 +28,9 @@ import org.slf4j.LoggerFactory;
 /// The database is restored into `takeover/member`. Then `member` becomes `member.etcd`, and the
 /// new directory takes its place. A start that was interrupted before the first rename begins
 /// again, and one after it finishes. etcd's files are never changed.
+///
+/// Between the renames there is no `member`, so etcd would start as an empty store. It first tests
+/// the data directory by writing the file `.touch`, so a directory has that name meanwhile.
 public final class Takeover {
 
   private static final Logger LOG = LoggerFactory.getLogger(Takeover.class);
@@ -36,23 +39,29 @@ public final class Takeover {
   private final Path member;
   private final Path log;
   private final Path staging;
+  private final Path probeOfEtcd;
 
   public Takeover(Path dataDirectory, Path logDirectory) {
     data = dataDirectory;
     member = data.resolve("member");
     log = logDirectory;
     staging = data.resolve("takeover");
+    probeOfEtcd = data.resolve(".touch");
   }
 
   /// Converts the directory if it is of that kind, and otherwise leaves it alone.
   public void maybeRun() throws IOException {
     Path wal = Files.isDirectory(member.resolve("wal")) ? member.resolve("wal") : log;
     if (Files.exists(member.resolve("snap/db"))
+        && !Files.exists(member.resolve("IDENTITY"))
         && Files.isDirectory(wal)
         && files(wal, ".wal").equals(List.of(wal.resolve(RestoredWal.FILE)))) {
       maybeConvert(wal.resolve(RestoredWal.FILE));
     } else if (Files.notExists(member) && Files.exists(staging.resolve("member/IDENTITY"))) {
       finish();
+    }
+    if (Files.isDirectory(probeOfEtcd) && Files.exists(member.resolve("IDENTITY"))) {
+      Files.delete(probeOfEtcd);
     }
   }
 
@@ -71,6 +80,11 @@ public final class Takeover {
         for (int number = 2; Files.exists(original); number++) {
           original = data.resolve("member.etcd." + number);
         }
+        if (!Files.isDirectory(probeOfEtcd)) {
+          Files.deleteIfExists(probeOfEtcd);
+          Files.createDirectory(probeOfEtcd);
+        }
+        AtomicFile.syncDirectory(data);
         Files.move(member, original, StandardCopyOption.ATOMIC_MOVE);
         AtomicFile.syncDirectory(data);
         finish();
