@@ -108,6 +108,15 @@ final class BadInputIT {
         1,
         "does not match --expect-cluster-id=1234");
 
+    String three = "member=http://127.0.0.1:1,b=http://127.0.0.1:2,c=http://127.0.0.1:3";
+    for (String state : new String[] {"new", "existing"}) {
+      assertRejected(
+          member,
+          alone(member, "--initial-cluster=" + three, "--initial-cluster-state=" + state),
+          1,
+          "this member would take writes alone");
+    }
+
     Path format = member.dataDirectory().resolve("member/FORMAT");
     String known = Files.readString(format);
     Files.writeString(format, "99\n");
@@ -120,6 +129,21 @@ final class BadInputIT {
     bytes[bytes.length / 2] ^= 1;
     Files.write(identity, bytes);
     assertRejected(member, alone(member), 67, identity + " is damaged");
+  }
+
+  /// The state of a killed member lags behind its log.
+  @Test
+  void loneMember_startsWithAListOfSeveral_afterItsUrlWasUpdated() {
+    try (var cluster = new MemberCluster(Product.KVORUM, directory, 1).start()) {
+      MemberProcess member = cluster.member(0);
+      String id = cluster.succeed("member", "list").split(",", -1)[0];
+      String moved = member.peerUrl() + "0";
+      cluster.succeed("member", "update", id, "--peer-urls=" + moved);
+      member.program().kill();
+      member.start(member.name() + "=" + moved + ",next=http://127.0.0.1:1", "new");
+      member.awaitHealthy();
+      assertThat(cluster.succeed("member", "list")).contains(moved);
+    }
   }
 
   @Test

@@ -1,14 +1,18 @@
 package io.kvorum.node.server;
 
 import io.kvorum.node.config.NodeConfig;
+import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.config.Url;
 import io.kvorum.node.config.Version;
 import io.kvorum.node.datadir.DataDirectory;
+import io.kvorum.node.datadir.InitialCluster;
+import io.kvorum.node.datadir.NamedMember;
 import io.kvorum.node.server.cluster.bootstrap.Bootstrap;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.transport.port.Listener;
 import io.kvorum.node.transport.tls.NodeTls;
 import java.net.URI;
+import java.util.List;
 import java.util.Optional;
 
 /// Derives a [MemberConfig] from the flags and the bootstrap decision.
@@ -25,6 +29,7 @@ final class MemberConfigs {
     return new MemberConfig(
         decision.identity(),
         decision.bootstrapMode(),
+        listedMembers(config.cluster()),
         directories,
         peers,
         config.cluster().advertiseClientUrls().stream().map(Url::text).toList(),
@@ -36,6 +41,15 @@ final class MemberConfigs {
         config.auth(),
         config.audit(),
         Optional.of(tls.quorumProbes()));
+  }
+
+  private static List<NamedMember> listedMembers(NodeConfig.Cluster flags) {
+    try {
+      return InitialCluster.parse(flags.initialMembers(), flags.token()).initialMembers();
+    } catch (StartFailure _) {
+      // As in etcd, a member with data starts even if the flag is no list.
+      return List.of();
+    }
   }
 
   static MemberConfig.Peers peers(NodeConfig config, NodeTls tls) {

@@ -277,6 +277,7 @@ public final class LocalCluster implements AutoCloseable {
       return new MemberConfig(
           new MemberConfig.Identity(CLUSTER_ID, id, name),
           bootstrapMode,
+          List.of(),
           directories,
           new MemberConfig.Peers(
               List.of(new InetSocketAddress(address, PEER_PORT)),

@@ -16,6 +16,7 @@ import java.util.Optional;
 ///
 /// @param identity its ids and name
 /// @param bootstrapMode how it gets its first log entry
+/// @param listedMembers the members in `--initial-cluster`, which its data may contradict
 /// @param directories where its files are
 /// @param peers how it listens to and dials other members
 /// @param advertiseClientUrls the client URLs that it publishes
@@ -30,6 +31,7 @@ import java.util.Optional;
 public record MemberConfig(
     Identity identity,
     BootstrapMode bootstrapMode,
+    List<NamedMember> listedMembers,
     DataDirectory.Directories directories,
     Peers peers,
     List<String> advertiseClientUrls,
@@ -43,6 +45,7 @@ public record MemberConfig(
     Optional<PeerTls> quorumProbeTls) {
 
   public MemberConfig {
+    listedMembers = List.copyOf(listedMembers);
     advertiseClientUrls = List.copyOf(advertiseClientUrls);
   }
 

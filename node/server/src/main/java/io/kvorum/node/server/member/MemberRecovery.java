@@ -1,5 +1,6 @@
 package io.kvorum.node.server.member;
 
+import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.log.DamagedLogException;
@@ -59,6 +60,8 @@ final class MemberRecovery {
         hardState =
             new SingleMemberRecovery(config, log.log())
                 .claim(kv.appliedIndex(), cluster, hardState);
+      } else {
+        rejectLoneMember(config, cluster, log.log(), kv.appliedIndex());
       }
       var restored =
           new Restored(
@@ -69,6 +72,16 @@ final class MemberRecovery {
     } catch (RuntimeException | Error unusable) {
       log.stopMaintenance();
       throw unusable;
+    }
+  }
+
+  /// After a crash, only the log may know that the cluster has grown or that the member has moved.
+  private static void rejectLoneMember(
+      MemberConfig config, Cluster cluster, Log log, long applied) {
+    Optional<StartFailure> objection =
+        LoneMember.objection(config.identity(), cluster, config.listedMembers());
+    if (objection.isPresent() && SingleMemberRecovery.changesAfter(log, applied).isEmpty()) {
+      throw objection.get();
     }
   }
 

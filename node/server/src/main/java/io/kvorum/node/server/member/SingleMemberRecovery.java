@@ -62,7 +62,7 @@ final class SingleMemberRecovery {
     // These entries must not lengthen the last leader's epoch.
     Entry first = Entry.first(term, log.lastIndex() + 1, new SecureRandom().nextLong());
     List<Entry> departures =
-        ForceNewCluster.of(self, cluster, changesAfter(applied), first.position());
+        ForceNewCluster.of(self, cluster, changesAfter(log, applied), first.position());
     if (departures.isEmpty()) {
       return before;
     }
@@ -87,7 +87,8 @@ final class SingleMemberRecovery {
         && known.view().clusterId() == config.identity().clusterId();
   }
 
-  private List<Entry> changesAfter(long applied) {
+  /// The changes of the members that are in the log, but not yet in the state.
+  static List<Entry> changesAfter(Log log, long applied) {
     var changes = new ArrayList<Entry>();
     long next = applied + 1;
     while (next <= log.lastIndex()) {
