@@ -8,6 +8,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -36,6 +37,8 @@ record LocalMember(Procfile.Entry entry, Path base) {
       return;
     }
     Files.createDirectories(directory());
+    // Logs name keys and users, and the directory may have been there before.
+    Files.setPosixFilePermissions(directory(), PosixFilePermissions.fromString("rwx------"));
     // The previous run's PID may belong to another process by now.
     Files.deleteIfExists(file(".pid"));
     String script =

@@ -10,11 +10,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /// The directory that holds all state of one local Kubernetes. Nothing outside it is changed.
 ///
 /// ```
+/// created-by-up   marks the directory as this program's
 /// kubeconfig      how kubectl reaches it
 /// env             shell commands that set KUBECONFIG and PATH
 /// pid             the process that runs it
@@ -28,16 +31,43 @@ import java.util.stream.Stream;
 /// ```
 public record StateDir(Path root) {
 
-  private static final String LOCAL = "local";
+  private static final String MARK = "created-by-up";
 
-  /// Creates the directory if needed, readable only by its owner.
-  public static StateDir open(Path root) {
+  /// What a directory may hold before its first use.
+  private static final Set<String> TOLERATED = Set.of("local", "lost+found");
+
+  private static final List<String> DIRECTORIES =
+      List.of("volumes", "buckets", "pods", "logs", "server", "pids");
+
+  /// The mark is last, so that an interrupted removal can be repeated.
+  private static final List<String> FILES =
+      List.of("env", "kubeconfig", "kubeconfig.new", "pid", MARK);
+
+  /// Creates the directory if needed, readable only by its owner. Fails if it has other content.
+  public static StateDir open(Path root) throws IOException {
     var directory = new StateDir(root.toAbsolutePath().normalize());
     directory.make(directory.root);
-    for (String name : new String[] {"server", "volumes", "buckets", "pods", "logs", "pids"}) {
-      directory.make(directory.root.resolve(name));
+    if (!directory.isOurs()) {
+      directory.claim();
     }
+    DIRECTORIES.forEach(name -> directory.make(directory.root.resolve(name)));
     return directory;
+  }
+
+  private void claim() throws IOException {
+    Optional<String> other = names().stream().filter(name -> !TOLERATED.contains(name)).findFirst();
+    if (other.isPresent()) {
+      throw new IOException(
+          "%s contains %s, and was not created by 'up'; choose a new or empty --state-dir"
+              .formatted(root, other.get()));
+    }
+    Files.writeString(root.resolve(MARK), "");
+  }
+
+  private List<String> names() throws IOException {
+    try (Stream<Path> entries = Files.list(root)) {
+      return entries.map(entry -> entry.getFileName().toString()).sorted().toList();
+    }
   }
 
   private void make(Path directory) {
@@ -50,23 +80,42 @@ public record StateDir(Path root) {
     }
   }
 
-  /// Whether this program created the directory. No other directory is ever removed.
+  /// Whether this program uses the directory. Release 0.1.0 left no mark.
   public boolean isOurs() {
-    return Files.exists(pid()) && Files.isDirectory(root.resolve("server"));
+    return Files.exists(root.resolve(MARK))
+        || (Files.isRegularFile(pid())
+            && Files.isDirectory(root.resolve("server"))
+            && Files.isDirectory(root.resolve("pids")));
   }
 
   /// Deletes this program's state, and the directory too if it is then empty.
   ///
-  /// @return whether the directory was deleted
-  public boolean remove() throws IOException {
-    List<Path> entries;
-    try (Stream<Path> listed = Files.list(root)) {
-      entries = listed.filter(entry -> !entry.endsWith(LOCAL)).toList();
+  /// @return the names that are left in the directory
+  public List<String> remove() throws IOException {
+    for (String name : DIRECTORIES) {
+      Path directory = root.resolve(name);
+      if (Files.isDirectory(directory) && !wasThereBefore(directory)) {
+        FileTree.delete(directory);
+      }
     }
-    for (Path entry : entries) {
-      FileTree.delete(entry);
+    for (String name : FILES) {
+      if (Files.isRegularFile(root.resolve(name))) {
+        Files.delete(root.resolve(name));
+      }
     }
-    return !Files.exists(root.resolve(LOCAL)) && Files.deleteIfExists(root);
+    List<String> left = names();
+    if (left.isEmpty() && !Files.isSymbolicLink(root)) {
+      Files.delete(root);
+    }
+    return left;
+  }
+
+  /// Release 0.1.0 also moved in where the user had a `logs` or a `server`. The directories that it
+  /// created itself all have one mode.
+  private boolean wasThereBefore(Path directory) throws IOException {
+    return !Files.exists(root.resolve(MARK))
+        && !Files.getPosixFilePermissions(directory)
+            .equals(Files.getPosixFilePermissions(root.resolve("pids")));
   }
 
   /// What this program and the control plane use.

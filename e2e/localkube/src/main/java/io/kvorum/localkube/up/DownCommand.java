@@ -7,6 +7,7 @@ import io.kvorum.localkube.kubelet.Processes;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
@@ -32,7 +33,7 @@ public final class DownCommand implements Callable<Integer> {
 
   @Mixin private StateOption state = new StateOption();
 
-  @Option(names = "--purge", description = "Also delete the state directory and all data.")
+  @Option(names = "--purge", description = "Also delete all data of 'up' in the state directory.")
   private boolean purge;
 
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -67,12 +68,12 @@ public final class DownCommand implements Callable<Integer> {
       left.killOrphans();
     }
     if (purge) {
+      List<String> left = directory.remove();
       out.println(
-          directory.remove()
+          left.isEmpty()
               ? "Deleted " + directory.root() + "."
-              : "Deleted the data of 'up' in "
-                  + directory.root()
-                  + "; the data of './kvorum local' was kept.");
+              : "Deleted the data of 'up' in %s, and kept what it did not create: %s."
+                  .formatted(directory.root(), String.join(", ", left)));
     }
     return 0;
   }

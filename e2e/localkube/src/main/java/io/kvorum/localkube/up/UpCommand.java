@@ -77,7 +77,7 @@ public final class UpCommand implements Callable<Integer> {
       err.println("kvorum: --nodes " + nodes + ": must be between 1 and 100");
       return 2;
     }
-    StateDir directory = state.directory();
+    StateDir directory = StateDir.open(state.directory().root());
     OptionalLong holder = DirectoryLock.holder(directory.pid());
     if (holder.isPresent()) {
       return taken(directory, holder.getAsLong());

@@ -12,6 +12,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -51,6 +52,8 @@ final class UpIT {
       Program.command("kill", "-9", "" + kubernetes.pid()).run(BOUND);
       interrupted(kubernetes, before);
       assertThat(state.resolve("volumes").toFile().list()).as("the members' data").hasSize(3);
+      assertThat(Files.getPosixFilePermissions(state.resolve("logs/up.log")))
+          .isEqualTo(PosixFilePermissions.fromString("rw-------"));
       Path ofLocal = Files.createDirectories(state.resolve("local/infra1"));
       assertThat(kubernetes.down("--purge").exitCode()).isZero();
       assertThat(state.toFile().list()).containsExactly("local");

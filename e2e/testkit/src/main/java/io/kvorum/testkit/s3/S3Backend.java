@@ -36,10 +36,13 @@ final class S3Backend {
 
   private final InetSocketAddress address;
   private final S3Server.Storage storage;
+  private final String servicePath;
 
-  S3Backend(InetSocketAddress address, S3Server.Storage storage) {
+  /// @param servicePath what s3proxy demands before each path, or empty
+  S3Backend(InetSocketAddress address, S3Server.Storage storage, String servicePath) {
     this.address = address;
     this.storage = storage;
+    this.servicePath = servicePath;
   }
 
   /// Writes the settings, and returns the command that runs s3proxy with them.
@@ -54,6 +57,7 @@ final class S3Backend {
       properties.setProperty("s3proxy.identity", S3Server.ACCESS_KEY);
       properties.setProperty("s3proxy.credential", S3Server.SECRET_KEY);
     }
+    properties.setProperty("s3proxy.service-path", servicePath);
     properties.setProperty("s3proxy.ignore-unknown-headers", "true");
     properties.setProperty(
         "jclouds.provider",
@@ -112,9 +116,11 @@ final class S3Backend {
     }
   }
 
-  private static void write(S3Call call, byte[] body, Socket socket) {
+  private void write(S3Call call, byte[] body, Socket socket) {
     String query = call.query().isEmpty() ? "" : "?" + call.query();
-    var head = new StringBuilder(call.method() + " " + call.path() + query + " HTTP/1.0\r\n");
+    var head =
+        new StringBuilder(
+            call.method() + " " + servicePath + call.path() + query + " HTTP/1.0\r\n");
     call.headers()
         .forEach((name, values) -> {
           if (!OF_THE_CONNECTION.contains(name)) {

@@ -65,7 +65,8 @@ public final class S3Server implements AutoCloseable {
   public S3Server(Path directory, Storage storage) throws IOException {
     answerWithoutDelay();
     buckets = Files.createDirectories(directory.toAbsolutePath().resolve("buckets"));
-    var backend = new S3Backend(new InetSocketAddress(address, BACKEND_PORT), storage);
+    var backend =
+        new S3Backend(new InetSocketAddress(address, BACKEND_PORT), storage, /* servicePath= */ "");
     Path settings = directory.resolve("s3proxy.conf");
     s3proxy = Program.command(backend.command(buckets, settings, /* checksKeys= */ true)).start();
     s3proxy.awaitWhileAlive("s3proxy listens", S3Backend.BOUND, backend::listens);
