@@ -11,7 +11,6 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -58,15 +57,10 @@ final class AuditFile {
   }
 
   static Path create(Path directory, String name) throws IOException {
-    boolean hasModes = directory.getFileSystem().supportedFileAttributeViews().contains("posix");
     for (int number = 1; ; number++) {
       Path file = directory.resolve(name + (number == 1 ? "" : "-" + number) + ".jsonl");
       try {
-        return hasModes
-            ? Files.createFile(
-                file,
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))
-            : Files.createFile(file);
+        return PrivateFile.create(file);
       } catch (FileAlreadyExistsException e) {
         if (number == MAX_NAMES) {
           throw e;

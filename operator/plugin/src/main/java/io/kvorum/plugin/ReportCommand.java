@@ -25,7 +25,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -223,8 +222,7 @@ final class ReportCommand implements Runnable {
   }
 
   private void write(Path zip) {
-    try (var archive =
-        new ZipOutputStream(Files.newOutputStream(zip, StandardOpenOption.CREATE_NEW))) {
+    try (var archive = new ZipOutputStream(Files.newOutputStream(PrivateFile.create(zip)))) {
       for (var each : files.entrySet()) {
         archive.putNextEntry(new ZipEntry(each.getKey()));
         archive.write(redaction.scrub(each.getValue()).getBytes(StandardCharsets.UTF_8));

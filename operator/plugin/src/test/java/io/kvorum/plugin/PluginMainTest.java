@@ -11,6 +11,7 @@ import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
@@ -377,6 +378,8 @@ final class PluginMainTest {
       assertThat(read(zip, "logs/demo-1/store.log")).isEqualTo("it logs in with REDACTED\n");
       assertThat(read(zip, "missing.txt")).contains("you may not list operations");
     }
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+        .isEqualTo("rw-------");
     assertThat(run("report -f " + file).err()).contains("already exists");
   }
 

@@ -42,6 +42,16 @@ final class BackupReconcilerTest {
   }
 
   @Test
+  void jobOnAVolume_asksForTheAccessOfItsGroup() {
+    world.cluster("");
+    world.backup("once", "destination: {volume: {claimName: backups}}");
+    world.reconcile();
+
+    assertThat(world.job().getSpec().getTemplate().getSpec().getContainers().getFirst().getEnv())
+        .anyMatch(variable -> variable.getName().equals("KVORUM_BACKUP_GROUP_ACCESS"));
+  }
+
+  @Test
   void job_hasWhatClusterAndDestinationAskFor() {
     world.cluster(
         Demo.CLIENT_TLS

@@ -26,13 +26,19 @@ public final class Destinations {
       return GcsDestination.open(BucketAddress.parse(uri));
     }
     if (uri.startsWith(FILE + "/")) {
-      return new DirectoryDestination(Path.of(uri.substring(FILE.length())));
+      return directory(uri.substring(FILE.length()));
     }
     if (uri.isBlank() || uri.matches("[A-Za-z][A-Za-z0-9+.-]*:/.*")) {
       throw new IllegalArgumentException(
           "\"%s\" is no destination; give s3://BUCKET/PREFIX, azure://ACCOUNT/CONTAINER/PREFIX, gs://BUCKET/PREFIX, file:///DIRECTORY or a directory's path"
               .formatted(uri.replaceFirst("\\?.*", "?...")));
     }
-    return new DirectoryDestination(Path.of(uri));
+    return directory(uri);
+  }
+
+  /// The operator's Jobs set the variable, because Pods that share a volume share only its group.
+  private static Destination directory(String path) {
+    return new DirectoryDestination(
+        Path.of(path), Boolean.parseBoolean(System.getenv("KVORUM_BACKUP_GROUP_ACCESS")));
   }
 }

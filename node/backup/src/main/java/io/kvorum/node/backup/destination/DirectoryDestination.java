@@ -44,13 +44,15 @@ final class DirectoryDestination implements Destination {
   private static final String UPLOAD = HIDDEN + "upload-";
   private static final int BUFFER_BYTES = 256 << 10;
 
-  /// A backup holds every secret of its store. Pods that share a volume share its group.
-  private static final String MODE = "rw-rw----";
-
   private final Path root;
+  private final String fileMode;
 
-  DirectoryDestination(Path root) {
+  /// A backup holds every secret of its store, so by default only its owner may read it.
+  ///
+  /// @param forGroup whether the files' group has access too
+  DirectoryDestination(Path root, boolean forGroup) {
     this.root = root.toAbsolutePath().normalize();
+    this.fileMode = forGroup ? "rw-rw----" : "rw-------";
   }
 
   @Override
@@ -88,8 +90,8 @@ final class DirectoryDestination implements Destination {
     }
   }
 
-  private static void write(Path upload, InputStream content) throws IOException {
-    FileAttribute<?>[] mode = PortableFiles.mode(upload, MODE);
+  private void write(Path upload, InputStream content) throws IOException {
+    FileAttribute<?>[] mode = PortableFiles.mode(upload, fileMode);
     try (var out = SyncingOutput.to(FileChannel.open(upload, Set.of(CREATE_NEW, WRITE), mode))) {
       var bytes = new byte[BUFFER_BYTES];
       for (int length = fill(bytes, content); length > 0; length = fill(bytes, content)) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.node.backup.destination.DestinationException.Kind;
+import io.kvorum.node.etcdformat.PortableFiles;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -12,6 +13,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermission;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.Callable;
@@ -32,6 +34,19 @@ final class DirectoryDestinationTest implements DestinationContract {
   @Override
   public Destination destination() {
     return Destinations.open("file://" + directory, new S3Options(null, null, false, null, null));
+  }
+
+  @Test
+  void objects_areForTheirOwner_unlessTheGroupIsAskedFor() throws IOException {
+    destination().create("own", InputStream.nullInputStream());
+    assertThat(Files.getPosixFilePermissions(directory.resolve("own")))
+        .containsExactlyInAnyOrder(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
+    new DirectoryDestination(directory, true).create("shared", InputStream.nullInputStream());
+    // The umask decides how much of the access is left.
+    Path expected =
+        Files.createFile(directory.resolve("expected"), PortableFiles.mode(directory, "rw-rw----"));
+    assertThat(Files.getPosixFilePermissions(directory.resolve("shared")))
+        .isEqualTo(Files.getPosixFilePermissions(expected));
   }
 
   @Test
