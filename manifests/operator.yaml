@@ -2,7 +2,7 @@
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: kvorum-operator
+  name: "kvorum-operator"
   namespace: "kvorum-system"
   labels:
     app.kubernetes.io/name: kvorum
@@ -23,7 +23,7 @@ spec:
         app.kubernetes.io/instance: "kvorum"
         app.kubernetes.io/version: "0.1.0"
     spec:
-      serviceAccountName: kvorum-operator
+      serviceAccountName: "kvorum-operator"
       tolerations:
       - effect: NoExecute
         key: node.kubernetes.io/not-ready
@@ -39,11 +39,11 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: ghcr.io/kvorum/operator:0.1.0
-          imagePullPolicy: IfNotPresent
+          image: "ghcr.io/kvorum/operator:0.1.0"
+          imagePullPolicy: "IfNotPresent"
           args:
             - --health-address=0.0.0.0:8080
-            - --store-repository=ghcr.io/kvorum/store
+            - "--store-repository=ghcr.io/kvorum/store"
           env:
             - name: POD_NAMESPACE
               valueFrom:

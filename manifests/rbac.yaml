@@ -2,7 +2,7 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: kvorum-operator
+  name: "kvorum-operator"
   namespace: "kvorum-system"
   labels:
     app.kubernetes.io/name: kvorum
@@ -13,7 +13,7 @@ metadata:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: kvorum-operator
+  name: "kvorum-operator"
   labels:
     app.kubernetes.io/name: kvorum
     app.kubernetes.io/component: operator
@@ -107,7 +107,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: kvorum-view
+  name: "kvorum-view"
   labels:
     app.kubernetes.io/name: kvorum
     app.kubernetes.io/component: operator
@@ -122,7 +122,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: kvorum-edit
+  name: "kvorum-edit"
   labels:
     app.kubernetes.io/name: kvorum
     app.kubernetes.io/component: operator
@@ -141,7 +141,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: kvorum-operator
+  name: "kvorum-operator"
   labels:
     app.kubernetes.io/name: kvorum
     app.kubernetes.io/component: operator
@@ -150,16 +150,16 @@ metadata:
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: kvorum-operator
+  name: "kvorum-operator"
 subjects:
   - kind: ServiceAccount
-    name: kvorum-operator
+    name: "kvorum-operator"
     namespace: "kvorum-system"
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: kvorum-operator-leader
+  name: "kvorum-operator-leader"
   namespace: "kvorum-system"
   labels:
     app.kubernetes.io/name: kvorum
@@ -179,7 +179,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: kvorum-operator-leader
+  name: "kvorum-operator-leader"
   namespace: "kvorum-system"
   labels:
     app.kubernetes.io/name: kvorum
@@ -189,8 +189,8 @@ metadata:
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: kvorum-operator-leader
+  name: "kvorum-operator-leader"
 subjects:
   - kind: ServiceAccount
-    name: kvorum-operator
+    name: "kvorum-operator"
     namespace: "kvorum-system"

@@ -25,7 +25,7 @@ jobs:
       - name: Check that the manifests name the images that this workflow pushes
         run: |
           image=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/operator
-          grep -qF "image: $image:" manifests/operator.yaml || { echo "The manifests do not name $image. See docs/develop/releasing.md."; exit 1; }
+          grep -qF "image: \"$image:" manifests/operator.yaml || { echo "The manifests do not name $image. See docs/develop/releasing.md."; exit 1; }
 
   gate:
     needs: names

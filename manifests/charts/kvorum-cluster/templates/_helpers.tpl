@@ -48,7 +48,7 @@ because the parent's own Pods may already have the release's name.
 name: {{ include "kvorum-cluster.name" . | quote }}
 namespace: {{ .Release.Namespace | quote }}
 labels:
-  app.kubernetes.io/name: {{ .Chart.Name }}
+  app.kubernetes.io/name: {{ .Chart.Name | quote }}
   app.kubernetes.io/instance: {{ .Release.Name | quote }}
   app.kubernetes.io/managed-by: {{ .Release.Service }}
   helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimSuffix "-" }}

@@ -30,12 +30,12 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: console
-          image: {{ .Values.console.image }}{{ if not (regexMatch "[:@][^/]*$" .Values.console.image) }}:{{ .Chart.AppVersion }}{{ end }}
+          image: {{ print .Values.console.image (ternary "" (print ":" .Chart.AppVersion) (regexMatch "[:@][^/]*$" .Values.console.image)) | quote }}
           command: [/usr/local/bin/console]
           args:
             - --store-login
             - --listen=0.0.0.0:8080
-            - --endpoints={{ include "kvorum-cluster.endpoint" . }}
+            - {{ print "--endpoints=" (include "kvorum-cluster.endpoint" .) | quote }}
             {{- if ne $source "None" }}
             - --cacert=/etc/kvorum/tls/ca.crt
             {{- end }}
@@ -66,7 +66,7 @@ spec:
       volumes:
         - name: tls
           secret:
-            secretName: {{ .Values.console.tlsSecret | default (print $name "-client-app") }}
+            secretName: {{ .Values.console.tlsSecret | default (print $name "-client-app") | quote }}
           {{- end }}
 ---
 apiVersion: v1

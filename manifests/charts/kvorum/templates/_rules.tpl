@@ -86,13 +86,13 @@
   resourceNames:
     {{- range $cluster := $secrets.clusters }}
     {{- range list "peer-ca" "peer-members" "peer-bundle" "peer-cert-manager" "client-ca" "client-members" "client-bundle" "client-cert-manager" "client-app" "root" "operator" "backup" }}
-    - {{ $cluster }}-{{ . }}
+    - {{ print $cluster "-" . | quote }}
     {{- end }}
     {{- else }}
     {{- fail "rbac.secrets.clusters is empty: with rbac.secrets.access=Named, list the names of your StoreClusters" }}
     {{- end }}
     {{- range $secrets.users }}
-    - {{ . }}
+    - {{ . | quote }}
     {{- end }}
 {{- with $secrets.sources }}
 - apiGroups: [""]

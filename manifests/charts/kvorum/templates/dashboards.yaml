@@ -2,7 +2,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "kvorum.fullname" . }}-dashboards
+  name: {{ print (include "kvorum.fullname" .) "-dashboards" | quote }}
   namespace: {{ default .Release.Namespace .Values.dashboards.namespace | quote }}
   labels:
     {{- merge dict .Values.dashboards.labels (include "kvorum.labels" . | fromYaml) | toYaml | nindent 4 }}

@@ -1,7 +1,7 @@
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: {{ include "kvorum.operator" . }}
+  name: {{ include "kvorum.operator" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "kvorum.labels" . | nindent 4 }}
@@ -24,7 +24,7 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-      serviceAccountName: {{ include "kvorum.serviceAccount" . }}
+      serviceAccountName: {{ include "kvorum.serviceAccount" . | quote }}
       {{- range list "imagePullSecrets" "priorityClassName" "nodeSelector" "tolerations" "affinity" "topologySpreadConstraints" }}
       {{- if get $.Values . }}
       {{- pick $.Values . | toYaml | nindent 6 }}
@@ -34,19 +34,19 @@ spec:
         {{- toYaml .Values.podSecurityContext | nindent 8 }}
       containers:
         - name: operator
-          image: {{ include "kvorum.image" . }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          image: {{ include "kvorum.image" . | quote }}
+          imagePullPolicy: {{ .Values.image.pullPolicy | quote }}
           args:
             - --health-address=0.0.0.0:8080
-            - --store-repository={{ .Values.image.registry }}/{{ .Values.image.storeRepository }}
+            - {{ print "--store-repository=" .Values.image.registry "/" .Values.image.storeRepository | quote }}
             {{- with .Values.clusterDomain }}
-            - --cluster-domain={{ . }}
+            - {{ print "--cluster-domain=" . | quote }}
             {{- end }}
             {{- with .Values.watchNamespaces }}
-            - --namespaces={{ join "," . }}
+            - {{ print "--namespaces=" (join "," .) | quote }}
             {{- end }}
             {{- with .Values.limits.allowedImages }}
-            - --allowed-images={{ join "," . }}
+            - {{ print "--allowed-images=" (join "," .) | quote }}
             {{- end }}
             {{- if not .Values.limits.allowPodOverrides }}
             - --allow-pod-overrides=false

@@ -3,7 +3,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
-  name: {{ include "kvorum.operator" . }}
+  name: {{ include "kvorum.operator" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- toYaml $labels | nindent 4 }}
@@ -13,7 +13,7 @@ spec:
       {{- include "kvorum.selectorLabels" . | nindent 6 }}
   podMetricsEndpoints:
     - port: http
-      interval: {{ .Values.podMonitor.interval }}
+      interval: {{ .Values.podMonitor.interval | quote }}
       # The label `namespace` of a metric is that of the StoreCluster, not that of the operator.
       honorLabels: true
       relabelings:
@@ -22,7 +22,7 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
-  name: {{ include "kvorum.fullname" . }}-members
+  name: {{ print (include "kvorum.fullname" .) "-members" | quote }}
   namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- toYaml $labels | nindent 4 }}
@@ -38,7 +38,7 @@ spec:
   podMetricsEndpoints:
     # This port is plaintext, also when clients need TLS.
     - port: metrics
-      interval: {{ .Values.podMonitor.interval }}
+      interval: {{ .Values.podMonitor.interval | quote }}
       # With `name`, the metrics of members and operator join on (namespace, name).
       relabelings:
         - {action: replace, targetLabel: job, replacement: kvorum-members}

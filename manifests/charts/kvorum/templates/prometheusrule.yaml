@@ -2,7 +2,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ include "kvorum.fullname" . }}
+  name: {{ include "kvorum.fullname" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- merge dict .Values.prometheusRule.labels (include "kvorum.labels" . | fromYaml) | toYaml | nindent 4 }}

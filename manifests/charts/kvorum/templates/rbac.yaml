@@ -4,7 +4,7 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ include "kvorum.serviceAccount" . }}
+  name: {{ include "kvorum.serviceAccount" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "kvorum.labels" . | nindent 4 }}
@@ -40,7 +40,7 @@ metadata:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ include "kvorum.fullname" . }}-view
+  name: {{ print (include "kvorum.fullname" .) "-view" | quote }}
   labels:
     {{- include "kvorum.labels" . | nindent 4 }}
     rbac.authorization.k8s.io/aggregate-to-view: "true"
@@ -52,7 +52,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ include "kvorum.fullname" . }}-edit
+  name: {{ print (include "kvorum.fullname" .) "-edit" | quote }}
   labels:
     {{- include "kvorum.labels" . | nindent 4 }}
     rbac.authorization.k8s.io/aggregate-to-edit: "true"

@@ -106,6 +106,25 @@ final class ChartsIT {
     assertThat(Chart.CLUSTER.notes(values)).contains(words);
   }
 
+  /// YAML would read these values as numbers, as booleans, or as more fields.
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          CLUSTER  | {auth: {enabled: true}, console: {enabled: true, image: "%s"}}                   | a\\n          tty: a/b
+          CLUSTER  | {auth: {enabled: true}, console: {enabled: true}, spec: {service: {name: "%s"}}} | a #b
+          CLUSTER  | {auth: {enabled: true}, console: {enabled: true, tlsSecret: "%s"}, spec: {tls: {client: {source: Operator}}}} | 1234
+          OPERATOR | {serviceAccount: {name: "%s"}}                                                   | 1234
+          OPERATOR | {fullnameOverride: "%s", prometheusRule: {enabled: true}}                        | true
+          OPERATOR | {rbac: {secrets: {access: Named, clusters: [a], users: ["%s"]}}}                 | 1234
+          """)
+  void values_stayText(Chart chart, String values, String text) {
+    String plain = Chart.objects(chart.render(values.formatted("xyzzy"))).toString();
+    String odd = Chart.objects(chart.render(values.formatted(text))).toString();
+    assertThat(odd).isEqualTo(plain.replace("xyzzy", text));
+  }
+
   @Test
   void files_arriveAsTheyAre() throws IOException {
     List<JsonNode> objects =
