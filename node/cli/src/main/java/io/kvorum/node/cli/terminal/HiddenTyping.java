@@ -19,6 +19,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// password of `ctl --user root get key | less`.
 final class HiddenTyping implements AutoCloseable {
 
+  /// macOS has another `struct termios`, and Windows has none. They use the JDK's console.
+  static final boolean IS_SUPPORTED = System.getProperty("os.name").equals("Linux");
+
   /// Linux's `struct termios` has 60 bytes, and its local modes are its fourth number.
   private static final int TERMIOS_INTS = 15;
 
@@ -35,7 +38,8 @@ final class HiddenTyping implements AutoCloseable {
   /// Does nothing unless `input` is standard input, and that is a terminal with an echo.
   static HiddenTyping on(InputStream input) throws IOException {
     var typing = new HiddenTyping();
-    if (input instanceof FileInputStream file
+    if (IS_SUPPORTED
+        && input instanceof FileInputStream file
         && file.getFD().equals(FileDescriptor.in)
         && typing.load()
         && (typing.termios.getAtIndex(JAVA_INT, LOCAL_MODES) & ECHO) != 0) {

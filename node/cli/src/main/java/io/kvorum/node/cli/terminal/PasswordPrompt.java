@@ -19,8 +19,15 @@ public final class PasswordPrompt {
   }
 
   /// Prints the question and reads one line without the blanks around it, as etcdctl does.
+  @SuppressWarnings("SystemConsoleNull") // it is null when the streams are no terminal
   public static String secret(Console console, String question)
       throws ClientFailure, ConsoleOutput.Closed {
+    java.io.Console terminal = HiddenTyping.IS_SUPPORTED ? null : System.console();
+    if (terminal != null) {
+      console.output().flush();
+      char[] typed = terminal.readPassword("%s", question);
+      return typed == null ? "" : new String(typed).strip();
+    }
     byte[] line;
     // The echo is off before the question shows, because a program may answer at once.
     try (var _ = HiddenTyping.on(console.input())) {
