@@ -8,6 +8,9 @@ import static io.kvorum.node.server.Calls.range;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.health.v1.HealthGrpc;
 import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.config.Retention;
 import io.kvorum.node.core.kv.model.Bytes;
@@ -122,6 +125,29 @@ final class SmallDiskIT {
       volume.free();
       Await.until("it serves", LocalCluster.BOUND, () -> write(full, 0).equals("OK"));
       assertThat(range(full, "k149").getKvsCount()).isOne();
+    }
+  }
+
+  @Test
+  void loneMemberWithoutInodes_failsItsChecks_saysWhy_andComesBack() {
+    volumes.add(Volume.mount(directory.resolve("m1"), "1G", 256));
+    try (var cluster = LocalCluster.started(directory, 1)) {
+      LocalCluster.Node node = cluster.node(1);
+      put(node, "k", "v");
+      assertThat(grpcHealth(node)).isEqualTo(ServingStatus.SERVING);
+
+      volumes.getFirst().takeInodes();
+      Await.until("it says why", LocalCluster.BOUND, () -> readiness(node).contains("of inodes"));
+      assertThat(grpcHealth(node)).isEqualTo(ServingStatus.NOT_SERVING);
+      awaitAlarms(node, 1);
+      assertThat(write(node, 0)).isEqualTo(NO_SPACE);
+      assertThat(range(node, "k").getKvsCount()).isOne();
+
+      volumes.getFirst().free();
+      awaitAlarms(node, 0);
+      assertThat(readiness(node)).isEqualTo("Healthy[]");
+      assertThat(grpcHealth(node)).isEqualTo(ServingStatus.SERVING);
+      assertThat(write(node, 0)).isEqualTo("OK");
     }
   }
 
@@ -297,6 +323,16 @@ final class SmallDiskIT {
 
   private static boolean isOutOfRoom(LocalCluster.Node node) {
     return node.status().healthState().degradation().orElse("").contains("disk");
+  }
+
+  private static String readiness(LocalCluster.Node node) {
+    return node.status().probeReadiness().join().toString();
+  }
+
+  private static ServingStatus grpcHealth(LocalCluster.Node node) {
+    return HealthGrpc.newBlockingStub(node.channel())
+        .check(HealthCheckRequest.getDefaultInstance())
+        .getStatus();
   }
 
   private static void awaitReserve(Volume volume, int mebibytes) {

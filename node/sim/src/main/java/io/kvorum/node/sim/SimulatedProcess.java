@@ -334,7 +334,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
 
   private Readings readings(long due) {
     long late = simulation.schedule.now() - due;
-    return new Readings(uptimeMillis(), late, logStage.syncMillis(), 0, false);
+    return new Readings(uptimeMillis(), late, logStage.syncMillis(), 0, false, null, null);
   }
 
   private long uptimeMillis() {

@@ -168,11 +168,11 @@ final class Escalation {
     return millis << Math.min(times, MAX_DOUBLINGS);
   }
 
-  HealthState healthState() {
+  HealthState healthState(Optional<String> stall) {
     boolean stuck = drain != null && drain.standstillMillis >= STUCK_MILLIS;
     Course partition = courses.get(Symptom.PARTITIONED);
     boolean partitioned = partition != null && isConfirmed(Symptom.PARTITIONED, partition);
-    return new HealthState(step(), evidence(), needsConfirmation, stuck, partitioned);
+    return new HealthState(step(), evidence(), needsConfirmation, stuck, partitioned, stall);
   }
 
   Step step() {

@@ -1,11 +1,13 @@
 package io.kvorum.node.core.health;
 
+import io.kvorum.node.core.disk.Shortage;
 import io.kvorum.node.core.health.HealthState.Step;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -35,6 +37,10 @@ public final class Health {
   /// How long the last reports count if no more arrive, and a quorum confirmation.
   private static final int RECENT_PERIODS = 10;
 
+  /// The apply stage may be blocked for this long. Under load, it waits for flushes on all members
+  /// at once, and they must not all become unready for that.
+  private static final int STALL_PERIODS = 10;
+
   /// Slowness costs a cluster at most one change of its leader in this time, because it may come
   /// with the leadership.
   private static final int HAND_OVER_PERIODS = 1_800;
@@ -52,6 +58,7 @@ public final class Health {
   private final long session;
   private final long periodMillis;
   private final Escalation escalation;
+  private final Stall stall;
   private final Waits waits = new Waits();
   private final Window delays = new Window();
   private final Window inputs = new Window();
@@ -63,7 +70,7 @@ public final class Health {
   /// When this member sent its last reports.
   private final TreeSet<Long> reportedMillis = new TreeSet<>();
 
-  private Readings readings = new Readings(0, 0, 0, 0, false);
+  private Readings readings = new Readings(0, 0, 0, 0, false, null, null);
   private MemberId leader = MemberId.NONE;
   private int quorum;
   private long applied;
@@ -109,6 +116,7 @@ public final class Health {
     this.session = session;
     this.periodMillis = periodMillis(tickMillis);
     this.escalation = new Escalation(tickMillis);
+    this.stall = new Stall(tickMillis, STALL_PERIODS * periodMillis);
   }
 
   /// The time between two reports of a voter.
@@ -144,6 +152,7 @@ public final class Health {
     follow(situation);
     boolean endsPeriod = periodBeganMillis <= ago(1);
     measure(situation, endsPeriod);
+    stall.tick(now, !progressed && situation.committed() > applied);
     boolean isVoter = situation.membership().isVoter(self);
     // Without room, a start never catches up.
     boolean assessed =
@@ -151,7 +160,7 @@ public final class Health {
     assess(assessed);
     List<DrainAction> actions = escalation.act(progressed);
     return new Outcome(
-        escalation.healthState(),
+        escalation.healthState(stall.cause()),
         actions,
         degradedMembers(),
         isVoter && (endsPeriod || hasNews) ? reports(assessed) : Map.of(),
@@ -335,8 +344,10 @@ public final class Health {
     return switch (symptom) {
       case SLOW -> "it holds calls up for " + millis + " ms; check " + likelyCause();
       case SLOW_DISK -> "a sync of its log takes " + millis + " ms, far longer than on its peers";
-      case FAILING -> "its calls time out, while its peers serve; check " + likelyCause();
-      case NO_ROOM -> "its disk is full";
+      case FAILING ->
+          "its calls time out, while its peers serve; "
+              + stall.obstacleFor(periodMillis).orElse("check " + likelyCause());
+      case NO_ROOM -> Objects.requireNonNullElse(readings.shortage(), Shortage.BYTES).description();
       case PARTITIONED -> "it has been cut off for " + millis + " ms, while its peers serve";
     };
   }

@@ -9,14 +9,17 @@ import java.util.Optional;
 /// @param stuck whether it has drained its clients for a minute without applying an entry. Those
 ///   that stay can neither see that they have got a lock nor release it, so it renews no leases
 /// @param partitioned whether a partition shows now. Its evidence lasts longer
+/// @param stall why the member can apply no entries, whatever its peers do. It then fails its
+///   health checks, but takes no step for that: the others may be no better
 public record HealthState(
     Step step,
     Optional<Evidence> evidence,
     boolean needsConfirmation,
     boolean stuck,
-    boolean partitioned) {
+    boolean partitioned,
+    Optional<String> stall) {
   public static final HealthState HEALTHY =
-      new HealthState(Step.HEALTHY, Optional.empty(), false, false, false);
+      new HealthState(Step.HEALTHY, Optional.empty(), false, false, false, Optional.empty());
 
   /// The steps of the escalation. Each includes those before it.
   public enum Step {

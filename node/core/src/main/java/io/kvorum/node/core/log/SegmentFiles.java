@@ -21,7 +21,7 @@ public interface SegmentFiles {
   }
 
   /// Pauses after a full disk had no room for a new file. Returns whether to try again.
-  default boolean awaitRoom() {
+  default boolean awaitRoom(DiskFullException full) {
     return false;
   }
 

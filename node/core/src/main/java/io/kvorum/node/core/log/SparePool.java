@@ -82,7 +82,7 @@ final class SparePool {
         if (file != null) {
           files.remove(file);
         }
-        if (!files.awaitRoom()) {
+        if (!files.awaitRoom(full)) {
           throw full;
         }
       }

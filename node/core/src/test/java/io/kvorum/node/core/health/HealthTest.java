@@ -2,12 +2,14 @@ package io.kvorum.node.core.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.core.disk.Shortage;
 import io.kvorum.node.core.health.HealthState.Step;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,6 +33,8 @@ final class HealthTest {
     boolean started = true;
     boolean applies = true;
     boolean outOfRoom;
+    @Nullable Shortage shortage;
+    @Nullable String obstacle;
     boolean handsOver;
     boolean isHeard = true;
     long applied;
@@ -202,6 +206,57 @@ final class HealthTest {
     running.forEach(member -> member.outOfRoom = true);
     assertStaysHealthy(third);
     assertThat(running).allMatch(member -> member.actions.isEmpty());
+  }
+
+  @Test
+  void memberWithoutInodes_saysSo_alsoIfItsPeersHaveNone() {
+    third.outOfRoom = true;
+    third.shortage = Shortage.INODES;
+    secondsUntil(third, Step.DRAIN);
+    assertThat(third.healthState.degradation()).contains("its disk has run out of inodes");
+
+    second.outOfRoom = true;
+    secondsUntil(third, Step.HEALTHY);
+    assertThat(third.healthState.degradation()).isEmpty();
+    assertThat(third.healthState.stall()).contains("its disk has run out of inodes");
+    assertThat(second.healthState.stall()).as("no write waits there").isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3})
+  void blockedApply_isAStallUntilItGoesOn_whateverThePeersDo(int voters) {
+    running.subList(voters, running.size()).clear();
+    membership = Membership.of(running.stream().map(member -> member.id).toList(), List.of());
+    running.forEach(HealthTest::block);
+    for (int i = 0; i < 10; i++) {
+      assertThat(leader.healthState.stall()).isEmpty();
+      passSecond();
+    }
+    assertThat(leader.healthState.stall()).contains("it is blocked");
+    assertThat(leader.actions).isEmpty();
+
+    leader.applies = true;
+    passSecond();
+    assertThat(leader.healthState.stall()).isEmpty();
+  }
+
+  @Test
+  void blockedApply_isNamedAsTheCauseOfFailingCalls() {
+    block(third);
+    secondsUntil(third, Step.UNREADY);
+    assertThat(third.healthState.degradation().orElseThrow()).endsWith("; it is blocked");
+  }
+
+  @Test
+  void longEntry_andAPause_areNoStall() {
+    leader.applies = false;
+    for (int i = 0; i < 120; i++) {
+      leader.obstacle = i % 5 == 0 ? null : "it waits for a read";
+      passSecond();
+      assertThat(leader.healthState.stall()).isEmpty();
+    }
+    pause(leader, 60);
+    assertThat(leader.healthState.stall()).isEmpty();
   }
 
   @Test
@@ -396,6 +451,11 @@ final class HealthTest {
     tick(member);
   }
 
+  private static void block(Member member) {
+    member.applies = false;
+    member.obstacle = "it is blocked";
+  }
+
   private static void loseWrites(Member member) {
     member.writeMillis = 1_000;
     member.writeBytes = 2_000;
@@ -436,7 +496,13 @@ final class HealthTest {
     Health.Outcome outcome =
         member.health.tick(
             new Readings(
-                now, member.lateMillis, member.syncMillis, member.inputMillis, member.outOfRoom),
+                now,
+                member.lateMillis,
+                member.syncMillis,
+                member.inputMillis,
+                member.outOfRoom,
+                member.shortage,
+                member.obstacle),
             new Health.Situation(
                 membership,
                 leader.id,

@@ -9,9 +9,10 @@ import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.http.HttpCall;
 import io.kvorum.node.transport.rpc.ApiError;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// `/health`: checks for alarms, then for a leader, then reads as a client would.
+/// `/health`: checks for a stall, then for alarms, then for a leader, then reads as a client would.
 final class HealthEndpoint {
 
   private final LocalStatus status;
@@ -25,6 +26,10 @@ final class HealthEndpoint {
   CompletableFuture<HttpAnswer> answer(HttpCall call) {
     List<String> excluded = call.parameters("exclude");
     boolean serializable = call.parameter("serializable").equals("true");
+    Optional<String> stall = status.healthState().stall();
+    if (!serializable && stall.isPresent()) {
+      return MemberHttpHandler.done(unhealthy(Probe.Unhealthy.stalled(stall.get()).reason()));
+    }
     LocalStatus.Summary summary = status.currentStatus();
     for (LocalStatus.AlarmRaised alarm : summary.alarmsInEffect()) {
       if (!excluded.contains(alarm.kind().name())) {

@@ -152,7 +152,7 @@ final class ApiComponents {
             new StandbyService(backend, raft.clusterId(), admission),
             new TenancyService(backend, admission),
             local.authentication.service(backend, raft, admission, loginForwarding()),
-            new HealthService(raft.clusterId(), backend));
+            new HealthService(raft.clusterId(), backend, backend.grpcHealth));
     return Stream.concat(own, concurrency.services().stream())
         .map(service ->
             ServerInterceptors.intercept(

@@ -32,6 +32,11 @@ final class HealthEscalation {
     if (healthState.stuck() && !before.stuck()) {
       Protection.LEASES_NOT_RENEWED.record("all", "this member is stuck, and renews no leases");
     }
+    if (healthState.stall().isPresent() && before.stall().isEmpty()) {
+      LOG.warn("this member is stalled, and is not ready: {}", healthState.stall().get());
+    } else if (healthState.stall().isEmpty() && before.stall().isPresent()) {
+      LOG.info("this member is no longer stalled");
+    }
     if (healthState.step() != before.step()) {
       report(healthState);
     }

@@ -1,5 +1,7 @@
 package io.kvorum.node.server.member;
 
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.protobuf.services.HealthStatusManager;
 import io.kvorum.node.core.disk.DiskBudget.Disk;
 import io.kvorum.node.core.health.HealthState;
 import io.kvorum.node.core.kv.auth.Accounts;
@@ -50,6 +52,8 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
   private static final Probe BUSY = new Probe.Unhealthy(ApiError.TOO_MANY_REQUESTS.text());
   private static final Probe AWAITS_ACCOUNTS =
       new Probe.Unhealthy("this member rejects clients until the operator has compared its users");
+  private static final Probe LOOP_BLOCKED =
+      Probe.Unhealthy.stalled("its Raft loop is blocked; check its disk and its CPU");
   private static final long BUSY_PROBE_SECONDS = 2;
 
   /// Far more than the kubelet and load balancers send at a time.
@@ -62,6 +66,9 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
   private final StoreProbe store;
   private final MemberCounters counters = new MemberCounters();
   private final PageCounts pageCounts = new PageCounts();
+
+  /// What gRPC's health service answers.
+  final HealthStatusManager grpcHealth = new HealthStatusManager();
 
   private volatile boolean readsAlone;
   private volatile int pending;
@@ -106,6 +113,9 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
   /// Probes that wait learn of it too, because a kubelet sends one at a time.
   void publish(HealthState next) {
     healthState = next;
+    grpcHealth.setStatus(
+        HealthStatusManager.SERVICE_NAME_ALL_SERVICES,
+        next.stall().isPresent() ? ServingStatus.NOT_SERVING : ServingStatus.SERVING);
     unreadiness().ifPresent(why -> probes.forEach(probe -> probe.complete(why)));
   }
 
@@ -117,7 +127,8 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
     }
     return healthState
         .degradation()
-        .map(why -> new Probe.Unhealthy("this member is degraded: " + why));
+        .<Probe>map(why -> new Probe.Unhealthy("this member is degraded: " + why))
+        .or(() -> healthState.stall().map(Probe.Unhealthy::stalled));
   }
 
   @Override
@@ -288,8 +299,11 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
 
   @Override
   public CompletableFuture<Probe> probe(boolean linearizable) {
-    if (!linearizable || readsAlone) {
+    if (!linearizable) {
       return store.run();
+    }
+    if (readsAlone) {
+      return probeAlone();
     }
     var read = new CompletableFuture<Answer>();
     submit(
@@ -304,6 +318,16 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
         answer instanceof Answer.Rejected rejected
             ? CompletableFuture.completedFuture(new Probe.Unhealthy(ApiErrors.of(rejected).text()))
             : store.run());
+  }
+
+  /// A lone member's read needs nothing of the Raft loop. But that loop applies entries too, and if
+  /// it is blocked, it cannot report a stall.
+  private CompletableFuture<Probe> probeAlone() {
+    var loopRuns = new CompletableFuture<Boolean>();
+    parts.raftStage().post(_ -> loopRuns.complete(true));
+    return loopRuns
+        .completeOnTimeout(false, config.timing().requestTimeoutMillis(), TimeUnit.MILLISECONDS)
+        .thenCompose(runs -> runs ? store.run() : CompletableFuture.completedFuture(LOOP_BLOCKED));
   }
 
   @Override

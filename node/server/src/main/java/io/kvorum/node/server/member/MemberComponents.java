@@ -10,6 +10,7 @@ import io.kvorum.node.server.cluster.peer.PeerPort;
 import io.kvorum.node.server.cluster.revisionclock.ArchiveDriver;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.listener.ClientListeners;
+import io.kvorum.node.server.pipeline.ApplyProgress;
 import io.kvorum.node.server.pipeline.ApplyStage;
 import io.kvorum.node.server.pipeline.MemberEvents;
 import io.kvorum.node.server.pipeline.RaftStage;
@@ -103,10 +104,13 @@ final class MemberComponents {
           local.authentication.table().sweep();
         });
     Runnable ticked = ticker.get();
+    var progress =
+        new ApplyProgress(pipeline.apply::busyThread, () -> storage.stateHolder.current().store());
     local.raftStage.start(
         new RaftStage.Running(
             replica,
             pipeline.log.gauges(),
+            progress::obstacle,
             pipeline.apply::appliedIndex,
             local.backend::publish,
             pipeline::flush,

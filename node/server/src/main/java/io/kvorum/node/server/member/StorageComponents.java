@@ -25,7 +25,9 @@ final class StorageComponents {
     long heapBytes = HeapBudget.OF_PROCESS.heapBytes();
     reserve =
         new DiskReserve(
-            config.directories().state().resolveSibling("RESERVE"), config.directories().state());
+            config.directories().state().resolveSibling("RESERVE"),
+            config.directories().state(),
+            config.directories().log());
     reserve.makeRoomForStart();
     StoreSettings settings =
         StoreSettings.forMember(config.memoryRequestBytes(), heapBytes)

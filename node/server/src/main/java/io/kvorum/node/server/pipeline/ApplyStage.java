@@ -21,6 +21,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -89,6 +90,7 @@ public final class ApplyStage {
   private long threadCpuNanos;
   private long batchesAtOnce;
 
+  private volatile boolean isRestoring;
   private volatile long appliedIndex;
   private volatile Cluster cluster;
 
@@ -250,6 +252,12 @@ public final class ApplyStage {
     return appliedIndex;
   }
 
+  /// The stage's thread, while it has entries to apply. A snapshot's installation does not count:
+  /// it waits for other threads, for as long as its size demands.
+  public Optional<Thread> busyThread() {
+    return handedOver.get() > 0 && !isRestoring ? Optional.of(thread.thread()) : Optional.empty();
+  }
+
   private boolean run() {
     var works = new ArrayList<ApplyWork>();
     mailbox.drain(works::add);
@@ -290,7 +298,9 @@ public final class ApplyStage {
       }
       case ApplyWork.Restore(Snapshot snapshot) -> {
         unanswered.remove(works.get(from));
+        isRestoring = true;
         restore(snapshot);
+        isRestoring = false;
         yield from + 1;
       }
     };

@@ -1,8 +1,10 @@
 package io.kvorum.node.server.pipeline;
 
+import io.kvorum.node.core.disk.Shortage;
 import io.kvorum.node.core.health.Readings;
 import io.kvorum.node.transport.port.LoopRounds;
 import io.kvorum.node.transport.port.TimeSlices;
+import org.jspecify.annotations.Nullable;
 
 /// Measures what a member's health is assessed by. The log stage times its own syncs, so a busy
 /// Raft loop does not add to them. The Raft loop reads the gauges, so it sees a sync that hangs.
@@ -18,6 +20,7 @@ public final class Gauges {
   private long beganMillis;
   private long batchBytes;
   private boolean outOfRoom;
+  private @Nullable Shortage shortage;
   private long lastSyncMillis;
 
   static long nowMillis() {
@@ -46,13 +49,14 @@ public final class Gauges {
     return writing ? Math.max(0, nowMillis() - beganMillis - batchBytes / BYTES_PER_MILLI) : 0;
   }
 
-  /// Sets whether the member has stopped writing, because its disk is full.
-  public synchronized void setOutOfRoom(boolean isOut) {
+  /// Sets whether the member has stopped writing, because its disk is full, and what it lacks.
+  public synchronized void setRoom(boolean isOut, @Nullable Shortage lacking) {
     outOfRoom = isOut;
+    shortage = lacking;
   }
 
   /// The readings for a tick that was due at this time.
-  synchronized Readings read(long dueMillis) {
+  synchronized Readings read(long dueMillis, @Nullable String applyObstacle) {
     long now = nowMillis();
     long lateMillis = Math.max(0, now - dueMillis);
     long before = cpuNanos;
@@ -65,6 +69,8 @@ public final class Gauges {
         lateMillis,
         Math.max(lastSyncMillis, runningMillis()),
         lacksCpu ? inputMillis : 0,
-        outOfRoom);
+        outOfRoom,
+        shortage,
+        applyObstacle);
   }
 }

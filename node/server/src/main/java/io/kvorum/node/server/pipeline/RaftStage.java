@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the replica on the event loop that also carries the peer connections, so messages need no
@@ -51,6 +52,7 @@ public final class RaftStage {
 
   /// The dependencies that exist only after all stages are created.
   ///
+  /// @param applyObstacle see [ApplyProgress#obstacle]
   /// @param appliedIndex the apply stage's index; its reports up to there are already posted
   /// @param published called after the inputs and after the replica advances, to publish its state
   /// @param flushed called at the end of a run, to send the queued messages and start applying
@@ -59,6 +61,7 @@ public final class RaftStage {
   public record Running(
       Replica replica,
       Gauges gauges,
+      Supplier<@Nullable String> applyObstacle,
       LongSupplier appliedIndex,
       Consumer<Replica> published,
       Runnable flushed,
@@ -154,7 +157,8 @@ public final class RaftStage {
           if (!failed.get()) {
             scheduleTick(with);
             gaps.ticked(System.nanoTime());
-            inputs.add(replica -> replica.assessHealth(with.gauges().read(dueMillis)));
+            inputs.add(replica ->
+                replica.assessHealth(with.gauges().read(dueMillis, with.applyObstacle().get())));
             inputs.add(Replica::tick);
             run();
             with.ticked().run();

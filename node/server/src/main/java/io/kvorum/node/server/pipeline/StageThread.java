@@ -30,6 +30,10 @@ public final class StageThread {
     thread.start();
   }
 
+  Thread thread() {
+    return thread;
+  }
+
   /// Wakes the thread to check for work.
   public void wake() {
     LockSupport.unpark(thread);

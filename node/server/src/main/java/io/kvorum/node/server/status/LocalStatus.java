@@ -20,7 +20,8 @@ public interface LocalStatus {
   /// Completes within the request timeout.
   CompletableFuture<Probe> probe(boolean linearizable);
 
-  /// A linearizable probe that fails at once while the member is degraded or awaits its accounts.
+  /// A linearizable probe that fails at once while the member is degraded or stalled, or awaits its
+  /// accounts.
   default CompletableFuture<Probe> probeReadiness() {
     return probe(true);
   }
@@ -84,7 +85,12 @@ public interface LocalStatus {
     record Healthy() implements Probe {}
 
     /// The read failed.
-    record Unhealthy(String reason) implements Probe {}
+    record Unhealthy(String reason) implements Probe {
+      /// The answer of a member with this [HealthState#stall].
+      public static Unhealthy stalled(String cause) {
+        return new Unhealthy("this member is stalled: " + cause);
+      }
+    }
   }
 
   /// Whether the store takes writes only from the follower of an import.

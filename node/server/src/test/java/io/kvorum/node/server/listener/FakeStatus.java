@@ -1,5 +1,6 @@
 package io.kvorum.node.server.listener;
 
+import io.kvorum.node.core.health.HealthState;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.server.status.PeerCounters;
@@ -16,6 +17,12 @@ final class FakeStatus implements LocalStatus {
   volatile Probe local = new Probe.Healthy();
   volatile Probe quorum = new Probe.Healthy();
   volatile Optional<String> clusterVersion = Optional.of("3.6");
+  volatile Optional<String> stall = Optional.empty();
+
+  @Override
+  public HealthState healthState() {
+    return new HealthState(HealthState.Step.HEALTHY, Optional.empty(), false, false, false, stall);
+  }
 
   @Override
   public Summary currentStatus() {

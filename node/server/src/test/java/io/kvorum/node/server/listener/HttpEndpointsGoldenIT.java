@@ -18,7 +18,7 @@ import org.junit.jupiter.api.TestFactory;
 /// What curl prints, with headers, for each page and each state of a member.
 ///
 /// - `member [no-leader] [learner] [NOSPACE] [CORRUPT] [differs] [other-differs] [no-version]
-///   [local=…] [quorum=…]` sets the state, all else being well.
+///   [local=…] [quorum=…] [stall=…]` sets the state, all else being well.
 /// - `curl <arguments> <path>` asks the client port, `metrics-port <path>` the metrics port.
 @Tag("store")
 final class HttpEndpointsGoldenIT {
@@ -62,6 +62,7 @@ final class HttpEndpointsGoldenIT {
     listeners.member.local = new Probe.Healthy();
     listeners.member.quorum = new Probe.Healthy();
     listeners.member.clusterVersion = Optional.of("3.6");
+    listeners.member.stall = Optional.empty();
   }
 
   private static void set(List<String> words) {
@@ -71,6 +72,7 @@ final class HttpEndpointsGoldenIT {
       switch (word.substring(0, word.length() - value.length())) {
         case "local=" -> listeners.member.local = new Probe.Unhealthy(value);
         case "quorum=" -> listeners.member.quorum = new Probe.Unhealthy(value);
+        case "stall=" -> listeners.member.stall = Optional.of(value);
         case String _ -> {
           switch (word) {
             case "well" -> {}

@@ -5,14 +5,18 @@ import static java.nio.file.StandardOpenOption.CREATE;
 
 import io.kvorum.node.core.disk.DiskBudget;
 import io.kvorum.node.core.disk.DiskBudget.Disk;
+import io.kvorum.node.core.disk.Shortage;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,14 +36,22 @@ public final class DiskReserve {
   private static final long WAITING_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private final Path directory;
+  private final Path logDirectory;
   private final Path file;
+
+  /// The directories whose file system has made a file although it reported no free inode.
+  private final Set<Path> miscounted = ConcurrentHashMap.newKeySet();
+
+  private volatile Shortage awaited = Shortage.BYTES;
   private volatile long waitedNanos = System.nanoTime() - WAITING_NANOS;
   private volatile boolean isClosed;
 
   /// @param directory any directory on the same disk
-  public DiskReserve(Path file, Path directory) {
+  /// @param logDirectory it may be on another disk
+  public DiskReserve(Path file, Path directory, Path logDirectory) {
     this.file = file;
     this.directory = directory;
+    this.logDirectory = logDirectory;
   }
 
   /// Measures the file system of a directory.
@@ -87,28 +99,68 @@ public final class DiskReserve {
     if (diskOf(directory).freeBytes() < DiskBudget.START_BYTES) {
       shrinkTo(0);
     }
-    while (diskOf(directory).freeBytes() < STEP_BYTES && awaitRoom()) {
+    while ((diskOf(directory).freeBytes() < STEP_BYTES || lacksInodes()) && awaitRoom()) {
       // An exit would only lead to the next start.
     }
+    waitedNanos = System.nanoTime() - WAITING_NANOS;
   }
 
   /// Makes room after a write has found none, or else pauses. Returns whether to try again.
   public boolean awaitRoom() {
+    // RocksDB repeats its error for seconds after room has returned, so the cause stays.
+    return awaitRoom(isAwaited() ? awaited : Shortage.BYTES);
+  }
+
+  /// As [#awaitRoom()], for a writer whose error tells a quota from a full disk.
+  public boolean awaitRoom(Shortage reported) {
     long before = bytes();
     makeRoomFor(0);
     if (bytes() == before) {
-      if (!isAwaited()) {
-        LOG.warn("the member waits for disk space; free some, or enlarge the volume");
+      Shortage cause = lacksInodes() ? Shortage.INODES : reported;
+      if (!isAwaited() || cause != awaited) {
+        LOG.warn("the member waits, because {}; {}", cause.description(), cause.advice());
       }
+      awaited = cause;
       waitedNanos = System.nanoTime();
       LockSupport.parkNanos(RETRY_NANOS);
     }
     return !isClosed;
   }
 
-  /// Whether a writer waits for room.
-  public boolean isAwaited() {
+  /// What a writer waits for, or the inodes that the next one would wait for. Null if neither.
+  public @Nullable Shortage shortage() {
+    if (lacksInodes()) {
+      return Shortage.INODES;
+    }
+    return isAwaited() ? awaited : null;
+  }
+
+  private boolean isAwaited() {
     return System.nanoTime() - waitedNanos < WAITING_NANOS;
+  }
+
+  private boolean lacksInodes() {
+    return lacksInodes(directory) || lacksInodes(logDirectory);
+  }
+
+  /// XFS and ZFS make inodes out of free space, so a full disk has none either.
+  private boolean lacksInodes(Path in) {
+    return !miscounted.contains(in)
+        && Inodes.of(in).areShort(() -> makesFile(in))
+        && diskOf(in).freeBytes() >= STEP_BYTES;
+  }
+
+  private synchronized boolean makesFile(Path in) {
+    try {
+      Files.delete(Files.write(in.resolve("INODE"), new byte[0]));
+    } catch (IOException _) {
+      return false;
+    }
+    // An inode may just have been freed.
+    if (Inodes.of(in).free() == 0) {
+      miscounted.add(in);
+    }
+    return true;
   }
 
   /// Lets the writes that wait fail, so that the member can stop.

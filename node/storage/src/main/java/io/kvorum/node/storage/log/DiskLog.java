@@ -92,7 +92,7 @@ public final class DiskLog implements AutoCloseable {
       LOGGER
           .atWarn()
           .addKeyValue("retrySeconds", FULL_DISK_RETRY_SECONDS)
-          .log("no disk space for the log's next segment: {}", e.getMessage());
+          .log("the disk has no room for the log's next segment: {}", String.valueOf(e.getCause()));
       awaitWork(FULL_DISK_RETRY_SECONDS);
       work.release();
     }

@@ -4,6 +4,7 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.kvorum.node.core.disk.Shortage;
 import io.kvorum.node.core.log.DiskFailedException;
 import io.kvorum.node.core.log.DiskFullException;
 import io.kvorum.node.core.log.SegmentFile;
@@ -25,8 +26,9 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// A directory of the file system. Threads that use its files must not be interrupted, because an
 /// interrupt closes the `FileChannel`.
@@ -36,21 +38,23 @@ public final class SegmentDirectory implements SegmentFiles {
   private static final FileAttribute<Set<PosixFilePermission>> PRIVATE =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
 
+  private static final String OVER_QUOTA = "quota exceeded";
+
   private final Path directory;
   private final boolean writable;
-  private final BooleanSupplier awaitRoom;
+  private final Predicate<Shortage> awaitRoom;
 
   /// The directory must exist.
   public SegmentDirectory(Path directory) {
-    this(directory, () -> false);
+    this(directory, _ -> false);
   }
 
-  /// @param awaitRoom see [#awaitRoom()]
-  public SegmentDirectory(Path directory, BooleanSupplier awaitRoom) {
+  /// @param awaitRoom see [#awaitRoom]
+  public SegmentDirectory(Path directory, Predicate<Shortage> awaitRoom) {
     this(directory, true, awaitRoom);
   }
 
-  private SegmentDirectory(Path directory, boolean writable, BooleanSupplier awaitRoom) {
+  private SegmentDirectory(Path directory, boolean writable, Predicate<Shortage> awaitRoom) {
     this.awaitRoom = awaitRoom;
     this.directory = directory;
     this.writable = writable;
@@ -58,7 +62,7 @@ public final class SegmentDirectory implements SegmentFiles {
 
   /// A directory whose files are opened for reading only, as on a read-only mount.
   public static SegmentDirectory forReading(Path directory) {
-    return new SegmentDirectory(directory, false, () -> false);
+    return new SegmentDirectory(directory, false, _ -> false);
   }
 
   @Override
@@ -81,8 +85,8 @@ public final class SegmentDirectory implements SegmentFiles {
   }
 
   @Override
-  public boolean awaitRoom() {
-    return awaitRoom.getAsBoolean();
+  public boolean awaitRoom(DiskFullException full) {
+    return awaitRoom.test(says(full.getCause(), OVER_QUOTA) ? Shortage.QUOTA : Shortage.BYTES);
   }
 
   @Override
@@ -243,7 +247,10 @@ public final class SegmentDirectory implements SegmentFiles {
 
   /// Java has no exception type for a full disk, so this matches the C library's message.
   private static boolean isFull(IOException e) {
-    String text = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
-    return text.contains("no space left") || text.contains("quota exceeded");
+    return says(e, "no space left") || says(e, OVER_QUOTA);
+  }
+
+  private static boolean says(@Nullable Throwable failure, String words) {
+    return String.valueOf(failure).toLowerCase(Locale.ROOT).contains(words);
   }
 }

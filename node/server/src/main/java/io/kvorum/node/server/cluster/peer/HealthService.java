@@ -12,12 +12,12 @@ import io.kvorum.node.server.status.LocalStatus;
 /// gRPC's health service on the client port. It also answers a peer's [QuorumProbe], with no more
 /// than `/readyz` tells anybody.
 public final class HealthService extends HealthGrpc.HealthImplBase {
-  private final HealthGrpc.AsyncService standard =
-      (HealthGrpc.AsyncService) new HealthStatusManager().getHealthService();
+  private final HealthGrpc.AsyncService standard;
   private final HealthCheckRequest question;
   private final LocalStatus member;
 
-  public HealthService(long clusterId, LocalStatus member) {
+  public HealthService(long clusterId, LocalStatus member, HealthStatusManager statuses) {
+    this.standard = (HealthGrpc.AsyncService) statuses.getHealthService();
     this.question = question(clusterId);
     this.member = member;
   }

@@ -2,6 +2,7 @@ package io.kvorum.node.server.pipeline.space;
 
 import io.kvorum.node.core.disk.DiskBudget;
 import io.kvorum.node.core.disk.DiskBudget.Disk;
+import io.kvorum.node.core.disk.Shortage;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.log.Log;
 import io.kvorum.node.core.raft.Membership;
@@ -12,6 +13,7 @@ import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.storage.disk.DiskReserve;
 import io.kvorum.node.storage.rocksdb.RocksStore;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /// Measures a member's disk for its [DiskBudget], and keeps the log and RocksDB within it.
 public final class MemberDisk {
@@ -28,6 +30,7 @@ public final class MemberDisk {
   private final StateHolder stateHolder;
   private final DiskReserve reserve;
   private final DiskBudget budget;
+  private volatile @Nullable Shortage shortage;
 
   public MemberDisk(
       DataDirectory.Directories directories,
@@ -43,6 +46,11 @@ public final class MemberDisk {
 
   public DiskBudget budget() {
     return budget;
+  }
+
+  /// What kept the member from writing at the last measurement, if anything.
+  @Nullable Shortage shortage() {
+    return shortage;
   }
 
   /// The size of the store's files.
@@ -77,8 +85,9 @@ public final class MemberDisk {
         ofState.compactionBytes(view.bytesInUse() + view.archive().heldBytes()),
         ofState.deadHistoryBytes(view.bytesInUse(), storeBytes));
     Disk fuller = ofLog.ampleBytes() < Math.min(0, ofState.ampleBytes()) ? ofLog : ofState;
+    shortage = reserve.shortage();
     budget.measured(
-        reserve.isAwaited() ? new Disk(0, fuller.totalBytes()) : fuller,
+        shortage != null ? new Disk(0, fuller.totalBytes()) : fuller,
         Math.min(view.liveKeyBytes(), storeBytes),
         members,
         nowNanos);

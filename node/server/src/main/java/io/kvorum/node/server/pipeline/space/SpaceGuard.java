@@ -4,6 +4,7 @@ import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.config.Retention;
 import io.kvorum.node.core.disk.DiskBudget;
 import io.kvorum.node.core.disk.DiskBudget.Disk;
+import io.kvorum.node.core.disk.Shortage;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Outcome;
@@ -71,6 +72,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
 
   private long lastWrittenBytes;
   private boolean wasShort;
+  private @Nullable Shortage lastShortage;
   private long lastPollNanos = System.nanoTime();
 
   /// The parts that the guard works with.
@@ -248,7 +250,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
   private void tick(WriteAdmission writes, Gauges gauges) {
     boolean wasQuiet = isQuiet(writes);
     poll(writes);
-    gauges.setOutOfRoom(budget.isOutOfRoom());
+    gauges.setRoom(budget.isOutOfRoom(), parts.disk().shortage());
     if (wasQuiet) {
       isTicking = false;
     } else {
@@ -270,9 +272,13 @@ public final class SpaceGuard implements WriteAdmission.Space {
       parts.disk().measure(view, raft.cluster().membership(), nowNanos);
       limitsDeletions = budget.deletableBytes(this) < Long.MAX_VALUE;
       Disk disk = budget.usable();
-      if (disk.spareBytes() < 0 && !wasShort) {
+      Shortage shortage = parts.disk().shortage();
+      if (shortage != null && shortage != lastShortage) {
+        LOG.warn("the member cannot write: {}; {}", shortage.description(), shortage.advice());
+      } else if (disk.spareBytes() < 0 && !wasShort) {
         LOG.warn("the disk has only {} of {} bytes free", disk.freeBytes(), disk.totalBytes());
       }
+      lastShortage = shortage;
       wasShort = (wasShort ? disk.ampleBytes() : disk.spareBytes()) < 0;
       if (disk.ampleBytes() < 0) {
         parts.freeSpace().run();
@@ -286,7 +292,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
   private void followAlarm(SpaceAlarm.Action action, List<Alarm> alarms) {
     isFull = action == SpaceAlarm.Action.RAISE;
     if (isFull && wasShort && !alarms.contains(own) && !raft.isLearner()) {
-      changeAlarm(Alarm.Action.ACTIVATE, own, "too few voters have disk space for new data");
+      changeAlarm(Alarm.Action.ACTIVATE, own, "too few voters have room for new data");
     }
     for (Alarm raised : alarms) {
       boolean isInCharge =
