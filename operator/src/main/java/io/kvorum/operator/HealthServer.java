@@ -1,7 +1,10 @@
 package io.kvorum.operator;
 
 import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
+import io.kvorum.node.net.http.BrowserFilter;
+import io.kvorum.node.net.http.BrowserGuard;
 import io.kvorum.operator.cluster.status.OperatorMetrics;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -30,14 +33,14 @@ public final class HealthServer implements AutoCloseable {
               .formatted(options.healthPort(), e.getMessage()),
           e);
     }
-    server.createContext("/livez", exchange -> answer(exchange, alive));
-    server.createContext("/readyz", exchange -> answer(exchange, ready));
+    serve("/livez", exchange -> answer(exchange, alive));
+    serve("/readyz", exchange -> answer(exchange, ready));
     server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
     server.start();
   }
 
   public void serve(OperatorMetrics metrics) {
-    server.createContext(
+    serve(
         "/metrics",
         exchange -> {
           byte[] page = metrics.page();
@@ -47,6 +50,10 @@ public final class HealthServer implements AutoCloseable {
             body.write(page);
           }
         });
+  }
+
+  private void serve(String path, HttpHandler page) {
+    server.createContext(path, page).getFilters().add(new BrowserFilter(BrowserGuard.DEFAULT));
   }
 
   public int port() {

@@ -93,6 +93,9 @@ final class DiscoveryServiceIT {
       assertThat(register(url + "/none/1", "a=http://10.0.0.1:2380"))
           .contains("\"errorCode\":100", "404");
       assertThat(status(url + "/health")).isEqualTo("OK200");
+      assertThat(status("-H", "Origin: https://page.example", url + "/new")).endsWith("403");
+      assertThat(status("-H", "Host: page.example", token)).endsWith("421");
+      assertThat(status("-H", "Host: discovery.test", token)).endsWith("200");
 
       assertThat(status(url + "/new")).endsWith("200");
       assertThat(status(url + "/new")).endsWith("200");

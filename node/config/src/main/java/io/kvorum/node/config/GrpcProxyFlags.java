@@ -237,6 +237,8 @@ final class GrpcProxyFlags {
               LISTEN_CIPHER_SUITES,
               TLS_MIN_VERSION,
               TLS_MAX_VERSION,
+              SecurityFlags.CORS,
+              SecurityFlags.HOST_WHITELIST,
               METRICS_ADDR,
               noEffect(
                   "enable-pprof",

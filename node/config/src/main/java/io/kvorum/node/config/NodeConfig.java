@@ -1,10 +1,12 @@
 package io.kvorum.node.config;
 
+import io.kvorum.node.net.http.BrowserGuard;
 import io.kvorum.node.net.limits.RequestLimit;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// The validated configuration of one process.
 ///
@@ -49,6 +51,21 @@ public record NodeConfig(
     Comparisons comparisons,
     AuthSettings auth,
     V2ProxyConfig proxy) {
+
+  /// Returns the guard of the client ports. It knows every name in the member's own URLs.
+  public BrowserGuard browserGuard() {
+    List<String> ownHosts =
+        Stream.of(
+                cluster.advertiseClientUrls(),
+                cluster.advertisePeerUrls(),
+                listen.clientUrls(),
+                listen.clientHttpUrls(),
+                listen.metricsUrls())
+            .flatMap(List::stream)
+            .map(Url::host)
+            .toList();
+    return new BrowserGuard(http.origins(), http.hosts(), ownHosts);
+  }
 
   /// Where the process listens.
   ///
@@ -101,7 +118,7 @@ public record NodeConfig(
 
   /// The allowed HTTP hosts, origins and APIs.
   ///
-  /// @param hosts the host names allowed in plaintext requests; empty means all
+  /// @param hosts the value of `--host-whitelist`
   /// @param origins the origins allowed by CORS
   /// @param gateway whether the JSON gateway is enabled
   public record Http(List<String> hosts, List<String> origins, boolean gateway, boolean v2) {

@@ -392,9 +392,8 @@ public final class NodeConfigReader {
   }
 
   private NodeConfig.Http http() {
-    List<String> hosts = settings.value(SecurityFlags.HOST_WHITELIST);
     return new NodeConfig.Http(
-        hosts.contains("*") || hosts.contains("") ? List.of() : hosts,
+        settings.value(SecurityFlags.HOST_WHITELIST),
         settings.value(SecurityFlags.CORS),
         settings.value(MemberFlags.ENABLE_GRPC_GATEWAY),
         settings.value(MemberFlags.ENABLE_V2));

@@ -1,5 +1,6 @@
 package io.kvorum.node.config;
 
+import io.kvorum.node.net.http.BrowserGuard;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -43,6 +44,7 @@ public sealed interface ProxyConfig {
       int maxRequestBytes,
       NodeConfig.Calls calls,
       TlsFiles tls,
+      BrowserGuard guard,
       String dataDir,
       boolean debug)
       implements ProxyConfig {

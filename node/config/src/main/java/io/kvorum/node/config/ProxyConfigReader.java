@@ -4,8 +4,10 @@ import static io.kvorum.node.config.StartFailure.configuration;
 
 import io.kvorum.node.config.ProxyConfig.Dialling;
 import io.kvorum.node.config.ProxyConfig.Registration;
+import io.kvorum.node.net.http.BrowserGuard;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Reads the command lines of `grpc-proxy start` and `gateway start`.
 public final class ProxyConfigReader {
@@ -73,8 +75,20 @@ public final class ProxyConfigReader {
             settings.value(GrpcProxyFlags.GRPC_KEEPALIVE_INTERVAL),
             settings.value(GrpcProxyFlags.GRPC_KEEPALIVE_TIMEOUT)),
         listenTls(),
+        browserGuard(),
         settings.value(GrpcProxyFlags.DATA_DIR),
         settings.value(GrpcProxyFlags.DEBUG));
+  }
+
+  private BrowserGuard browserGuard() {
+    // It is a URL, or a host with or without a port.
+    String advertised =
+        settings.value(GrpcProxyFlags.ADVERTISE_CLIENT_URL).replaceAll("^.*://|:\\d+/?$", "");
+    return new BrowserGuard(
+        settings.value(SecurityFlags.CORS),
+        settings.value(SecurityFlags.HOST_WHITELIST),
+        Stream.concat(Stream.of(advertised, listen().host()), metrics().stream().map(Url::host))
+            .toList());
   }
 
   private Endpoint listen() {

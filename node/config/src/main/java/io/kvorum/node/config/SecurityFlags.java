@@ -192,16 +192,16 @@ final class SecurityFlags {
           "cors",
           SECURITY,
           LIST,
-          "*",
-          "Origins allowed for cross-origin requests (CORS). * allows all.");
+          "",
+          "Origins whose web pages may send requests (CORS). Others get 403. * allows all.");
   static final Flag<List<String>> HOST_WHITELIST =
       works(
           "host-whitelist",
           SECURITY,
           LIST,
-          "*",
-          "Allowed values of the Host header in plaintext HTTP requests. * or an"
-              + " empty list allows all.");
+          "",
+          "Allowed values of the Host header in plaintext HTTP requests. * allows all. If"
+              + " empty, only names that suggest DNS rebinding are rejected.");
 
   static final Flag<String> AUTH_TOKEN =
       works(

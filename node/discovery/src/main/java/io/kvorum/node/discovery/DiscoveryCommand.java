@@ -12,6 +12,8 @@ import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.client.cluster.ClientConfig;
 import io.kvorum.node.client.compat.ClientFailure;
+import io.kvorum.node.net.http.BrowserFilter;
+import io.kvorum.node.net.http.BrowserGuard;
 import io.kvorum.node.net.tls.Pem;
 import io.kvorum.node.net.tls.ServerNames;
 import java.io.IOException;
@@ -21,6 +23,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
@@ -54,6 +57,9 @@ public final class DiscoveryCommand {
               FlagSpec.text("base-url", "", "base of token URLs (default: the request's Host)"),
               FlagSpec.text("cert-file", "", "serve HTTPS with this certificate (PEM)"),
               FlagSpec.text("key-file", "", "private key of --cert-file (PEM)"),
+              FlagSpec.list("cors", "", "origins whose web pages may send requests; * for all"),
+              FlagSpec.list(
+                  "host-whitelist", "", "the only Host headers allowed without TLS; * for all"),
               FlagSpec.number("max-size", 15, "maximum cluster size"),
               FlagSpec.number(
                   "new-per-minute", 30, "maximum new tokens per client address and minute"),
@@ -106,7 +112,7 @@ public final class DiscoveryCommand {
             flags.on("behind-proxy"));
     HttpServer server = server(flags, secure);
     server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
-    server.createContext("/", command::handle);
+    server.createContext("/", command::handle).getFilters().add(new BrowserFilter(guard(flags)));
     server.start();
     ConsoleOutput output = invocation.console().output();
     output.line(
@@ -117,6 +123,14 @@ public final class DiscoveryCommand {
                 server.getAddress().getPort()));
     output.flush();
     changes.follow(invocation.client().sharing(), invocation.console().errors());
+  }
+
+  private static BrowserGuard guard(FlagValues flags) throws ClientFailure {
+    String baseHost = flags.text("base-url").replaceAll("^[^/]*//|(:\\d+)?(/.*)?$", "");
+    return new BrowserGuard(
+        flags.list("cors"),
+        flags.list("host-whitelist"),
+        List.of(baseHost, ClientConfig.endpoint(flags.text("listen-addr")).host()));
   }
 
   private static HttpServer server(FlagValues flags, boolean secure) throws ClientFailure {

@@ -74,9 +74,11 @@ public final class GrpcProxy implements AutoCloseable {
     ports.listen(
         new Listener(
             config.listen().toString(), config.listen().listenAddress(), tls == null, tls != null),
-        new Ports.Content(services, pages));
+        new Ports.Content(services, pages, config.guard()));
     Listener.of(config.metrics())
-        .forEach(listener -> ports.listen(listener, new Ports.Content(List.of(), pages)));
+        .forEach(listener ->
+            ports.listen(
+                listener, new Ports.Content(List.of(), pages, config.guard().forMonitoring())));
     config
         .registration()
         .ifPresent(registration ->

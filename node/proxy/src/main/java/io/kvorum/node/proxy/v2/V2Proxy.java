@@ -64,14 +64,19 @@ public final class V2Proxy implements HttpHandler, AutoCloseable {
   private static final String OWN_PAGE = "/v2/config/local/proxy";
   private static final int BUFFER_BYTES = 8 << 10;
 
-  /// Headers that are not forwarded: hop-by-hop headers, and those that the HTTP client sets.
+  /// Headers that are not forwarded: hop-by-hop headers, those that the HTTP client sets, and those
+  /// of CORS, which the proxy decides itself.
   private static final Set<String> OWN =
       Set.of(
+          "access-control-allow-headers",
+          "access-control-allow-methods",
+          "access-control-allow-origin",
           "connection",
           "content-length",
           "expect",
           "host",
           "keep-alive",
+          "origin",
           "proxy-authenticate",
           "proxy-authorization",
           "te",
@@ -127,8 +132,8 @@ public final class V2Proxy implements HttpHandler, AutoCloseable {
     proxy.file.write(proxy.peerUrls);
     var urls = new ArrayList<Url>(config.listen().clientUrls());
     urls.addAll(config.listen().clientHttpUrls());
-    Listener.of(urls)
-        .forEach(each -> proxy.ports.listen(each, new Ports.Content(List.of(), proxy)));
+    var content = new Ports.Content(List.of(), proxy, config.browserGuard());
+    Listener.of(urls).forEach(each -> proxy.ports.listen(each, content));
     proxy.refreshing.start();
     LOG.atInfo().addKeyValue("peer-urls", peerUrls).log("proxy: serving clients");
     return proxy;

@@ -68,6 +68,10 @@ final class V2ProxyTest {
           "the proxy knows the members and forwards",
           BOUND,
           () -> http.send(request, HttpResponse.BodyHandlers.discarding()).statusCode() == 502);
+      HttpRequest ofPage =
+          HttpRequest.newBuilder(request, (_, _) -> true).header("Origin", "null").build();
+      assertThat(http.send(ofPage, HttpResponse.BodyHandlers.discarding()).statusCode())
+          .isEqualTo(403);
     }
     assertThat(received).as(story).hasValue(times);
   }

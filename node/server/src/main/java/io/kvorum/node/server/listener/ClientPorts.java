@@ -6,6 +6,7 @@ import io.grpc.ServerServiceDefinition;
 import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.config.Url;
+import io.kvorum.node.net.http.BrowserGuard;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.standby.StandbyGrpc;
 import io.kvorum.node.server.api.audit.AuditLog;
@@ -117,7 +118,9 @@ public final class ClientPorts implements ClientListeners {
     metrics.observe(status);
     HttpHandler pages =
         new MemberHttpHandler(status, metrics, metrics, new MemberHttpHandler.Scope.Metrics());
-    listen(config.listen().metricsUrls(), new Ports.Content(List.of(), pages));
+    listen(
+        config.listen().metricsUrls(),
+        new Ports.Content(List.of(), pages, config.browserGuard().forMonitoring()));
     for (Url url : config.listen().metricsUrls()) {
       LOG.atInfo().addKeyValue("address", url).log("serving metrics");
     }
@@ -140,17 +143,14 @@ public final class ClientPorts implements ClientListeners {
             status,
             metrics,
             metrics,
-            new MemberHttpHandler.Scope.Clients(
-                config.http().hosts(),
-                new CorsOrigins(config.http().origins()),
-                gateway,
-                config.http().v2() ? v2 : null,
-                isRoot));
+            new MemberHttpHandler.Scope.Clients(gateway, config.http().v2() ? v2 : null, isRoot));
+    BrowserGuard guard = config.browserGuard();
     for (Listener listener : Listener.of(config.listen().adminUrls())) {
       var admin = new AdminPort(config.auth(), status::isStandby);
       ports.listenApart(
           listener,
-          new Ports.Content(identified(audited(behind(admin, services)), status), null),
+          new Ports.Content(
+              identified(audited(behind(admin, services)), status), null, BrowserGuard.DEFAULT),
           Objects.requireNonNull(adminTls));
     }
     // Without authentication, any client could change or open a standby.
@@ -163,8 +163,8 @@ public final class ClientPorts implements ClientListeners {
     boolean apart = !config.listen().clientHttpUrls().isEmpty();
     listen(
         config.listen().clientUrls(),
-        new Ports.Content(identified(audited(offered), status), apart ? null : pages));
-    listen(config.listen().clientHttpUrls(), new Ports.Content(List.of(), pages));
+        new Ports.Content(identified(audited(offered), status), apart ? null : pages, guard));
+    listen(config.listen().clientHttpUrls(), new Ports.Content(List.of(), pages, guard));
     Stream.of(config.listen().clientUrls(), config.listen().clientHttpUrls())
         .flatMap(List::stream)
         .distinct()

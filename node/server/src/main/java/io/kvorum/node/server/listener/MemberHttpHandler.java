@@ -11,12 +11,9 @@ import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.http.HttpCall;
 import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.metrics.MetricsText;
-import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Routes a member's HTTP requests. Every port serves `/health`, `/livez`, `/readyz` and
@@ -25,7 +22,6 @@ import org.jspecify.annotations.Nullable;
 final class MemberHttpHandler implements HttpHandler {
 
   private static final String LOG_LEVEL = "/config/local/log";
-  private static final Pattern PORT = Pattern.compile("^(\\[[^]]*]|[^:]*):\\d*$");
 
   private final HealthEndpoint health;
   private final HealthChecks checks;
@@ -40,16 +36,10 @@ final class MemberHttpHandler implements HttpHandler {
 
     /// All pages.
     ///
-    /// @param hosts the host names allowed in plaintext requests, or empty for any; with TLS the
-    ///   certificate already proves the name
     /// @param gateway null if the JSON gateway is disabled
     /// @param v2 null if the v2 API is disabled
     record Clients(
-        List<String> hosts,
-        CorsOrigins origins,
-        @Nullable JsonGateway gateway,
-        @Nullable HttpHandler v2,
-        Predicate<HttpCall> isRoot)
+        @Nullable JsonGateway gateway, @Nullable HttpHandler v2, Predicate<HttpCall> isRoot)
         implements Scope {}
   }
 
@@ -66,18 +56,12 @@ final class MemberHttpHandler implements HttpHandler {
     return switch (scope) {
       case Scope.Metrics _ -> cleaned(call, this::monitoring);
       case Scope.Clients clients -> {
-        if (!isAllowed(clients, call)) {
-          yield done(wrongHost());
-        }
         if (isByWrongUser(clients, call)) {
           yield done(wrongUser());
         }
-        List<Map.Entry<String, String>> origin = clients.origins().headers(call);
-        CompletableFuture<HttpAnswer> answer =
-            call.method().equals("OPTIONS")
-                ? done(HttpAnswer.empty(200))
-                : cleaned(call, clean -> forClients(clients, clean));
-        yield origin.isEmpty() ? answer : answer.thenApply(plain -> plain.with(origin));
+        yield call.method().equals("OPTIONS")
+            ? done(HttpAnswer.empty(200))
+            : cleaned(call, clean -> forClients(clients, clean));
       }
     };
   }
@@ -86,7 +70,6 @@ final class MemberHttpHandler implements HttpHandler {
   public @Nullable HandlerFactory handlerFactory(HttpCall call) {
     if (!(scope instanceof Scope.Clients clients)
         || !call.path().equals(CleanPath.of(call))
-        || !isAllowed(clients, call)
         || isByWrongUser(clients, call)) {
       return null;
     }
@@ -100,12 +83,7 @@ final class MemberHttpHandler implements HttpHandler {
         && clients.isRoot().test(call)) {
       handlerFactory = LogLevelHandler::new;
     }
-    if (handlerFactory == null) {
-      return null;
-    }
-    HandlerFactory found = handlerFactory;
-    List<Map.Entry<String, String>> origin = clients.origins().headers(call);
-    return origin.isEmpty() ? found : reply -> found.open(new CorsReply(reply, origin));
+    return handlerFactory;
   }
 
   /// Redirects an unclean path, such as `//health` to `/health`.
@@ -115,14 +93,12 @@ final class MemberHttpHandler implements HttpHandler {
     return clean.equals(call.path()) ? page.apply(call) : done(CleanPath.sendTo(clean, call));
   }
 
-  /// Allows WebSockets only for the gateway and only from allowed origins. Browsers do not apply
-  /// CORS to WebSockets.
+  /// Allows WebSockets only for the gateway.
   @Override
   public @Nullable HandlerFactory socketHandlerFactory(HttpCall call) {
     return scope instanceof Scope.Clients clients
             && clients.gateway() != null
             && JsonGateway.isUnder(call.path())
-            && (call.header("origin").isEmpty() || !clients.origins().headers(call).isEmpty())
         ? handlerFactory(call.bySocket())
         : null;
   }
@@ -192,21 +168,6 @@ final class MemberHttpHandler implements HttpHandler {
     return version.indexOf('.') == version.lastIndexOf('.') ? version + ".0" : version;
   }
 
-  private static boolean isAllowed(Scope.Clients clients, HttpCall call) {
-    return clients.hosts().isEmpty()
-        || call.client().secure()
-        || clients.hosts().stream()
-            .map(MemberHttpHandler::bare)
-            .anyMatch(hostName(call.header("host"))::equalsIgnoreCase);
-  }
-
-  private static HttpAnswer wrongHost() {
-    return HttpAnswer.text(
-        421,
-        "The Host header of this request is not in --host-whitelist. This may be a"
-            + " DNS rebinding attack.\n");
-  }
-
   /// A certificate identifies a user only for gRPC. A JSON client that presents such a certificate
   /// gets an error.
   private boolean isByWrongUser(Scope.Clients clients, HttpCall call) {
@@ -221,15 +182,6 @@ final class MemberHttpHandler implements HttpHandler {
         400,
         "CommonName of client sending a request against gateway will be ignored and not used as"
             + " expected\n");
-  }
-
-  private static String hostName(String host) {
-    return bare(PORT.matcher(host).replaceFirst("$1"));
-  }
-
-  /// Removes the brackets around an IPv6 address.
-  private static String bare(String host) {
-    return host.startsWith("[") && host.endsWith("]") ? host.substring(1, host.length() - 1) : host;
   }
 
   static CompletableFuture<HttpAnswer> done(HttpAnswer answer) {

@@ -1,7 +1,15 @@
 package io.kvorum.node.server.listener;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
+import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.testkit.Program;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -56,7 +64,55 @@ final class HttpFlagsIT {
           .endsWith("200");
       assertThat(curl(url, "-i", "-d", "{}", "-H", "Origin: http://c.example"))
           .doesNotContain("access-control")
-          .endsWith("200");
+          .endsWith("403");
+    }
+  }
+
+  @Test
+  void webPages_reachNoPortByDefault() {
+    try (var listeners = new ListenersFixture("http", "--enable-v2")) {
+      String client = listeners.url("http");
+      String metrics = "http://" + listeners.address + ":" + ListenersFixture.METRICS_PORT;
+      for (String url :
+          List.of(
+              client + "/v3/kv/range",
+              client + "/v2/keys/a",
+              client + "/config/local/log",
+              client + "/debug/vars",
+              metrics + "/metrics")) {
+        for (String version : List.of("--http1.1", "--http2-prior-knowledge")) {
+          for (String method : List.of("GET", "POST", "PUT", "OPTIONS")) {
+            assertThat(curl(url, version, "-X", method, "-d", "{}", "-H", "Origin: null"))
+                .as("%s %s %s", version, method, url)
+                .isEqualTo("The Origin header of this request is not in --cors.\n403");
+          }
+          assertThat(curl(url, version, "-H", "Host: page.example")).as(url).endsWith("421");
+        }
+      }
+      assertThat(curl(client + "/health", "-i")).doesNotContain("access-control").endsWith("200");
+    }
+  }
+
+  @Test
+  void webPages_reachNoGrpcCall() {
+    try (var listeners =
+        new ListenersFixture("http", "--listen-client-http-urls=http://@address:" + HTTP_PORT)) {
+      ManagedChannel channel =
+          NettyChannelBuilder.forAddress(listeners.address, ListenersFixture.PORT)
+              .usePlaintext()
+              .build();
+      try {
+        var origin = new Metadata();
+        origin.put(Metadata.Key.of("origin", Metadata.ASCII_STRING_MARSHALLER), "null");
+        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel).withDeadlineAfter(BOUND);
+        PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
+        assertThatThrownBy(() ->
+                kv.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(origin)).put(put))
+            .hasMessage("PERMISSION_DENIED: The Origin header of this request is not in --cors.");
+        assertThat(kv.put(put).hasHeader()).as("the same connection").isTrue();
+      } finally {
+        channel.shutdownNow();
+      }
     }
   }
 

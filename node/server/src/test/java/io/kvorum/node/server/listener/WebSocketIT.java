@@ -42,7 +42,7 @@ final class WebSocketIT {
   @Test
   void pagesFromElsewhere_getNone() {
     assertThat(status("http://a.example")).isEqualTo("101");
-    assertThat(status("http://evil.example")).isEqualTo("405");
+    assertThat(status("http://evil.example")).isEqualTo("403");
   }
 
   /// The code of the server's farewell to who sends this.

@@ -6,6 +6,7 @@ import io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.NettyServerBuilder;
+import io.kvorum.node.net.http.BrowserGuard;
 import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.transport.limits.ConnectionMemory;
 import io.kvorum.node.transport.logging.Protection;
@@ -123,6 +124,7 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
           public ChannelHandler newHandler(GrpcHttp2ConnectionHandler handler) {
             // Members never wait for memory. The port has a pool of its own.
             MessageLengths.install(handler, maxMessageBytes, false);
+            ForeignOrigins.install(handler, BrowserGuard.DEFAULT);
             install(handler, 0, timeSlices);
             return tls != null && plain
                 ? new PlainOrTls(handler, usual)

@@ -10,6 +10,7 @@ import io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
+import io.kvorum.node.net.http.BrowserGuard;
 import io.kvorum.node.transport.limits.ConnectionMemory;
 import io.kvorum.node.transport.rpc.ResponseChunks;
 import io.kvorum.node.transport.rpc.StreamRejection;
@@ -52,16 +53,18 @@ public final class GrpcConnection {
         });
   }
 
-  /// Makes frames pass [FrameLimits], [Http2Requests] and [MessageLengths], in this order, before
-  /// gRPC sees them.
+  /// Makes frames pass [FrameLimits], [Http2Requests], [ForeignOrigins] and [MessageLengths], in
+  /// this order, before gRPC sees them.
   ///
   /// @param pages null for a gRPC-only port
   public void interceptFrames(
       int maxMessageBytes,
       int maxStreams,
+      BrowserGuard guard,
       Http2Requests.@Nullable ExchangeFactory pages,
       Function<ChannelHandlerContext, ChannelHandler> timeSlices) {
     MessageLengths.install(handler, maxMessageBytes, true);
+    ForeignOrigins.install(handler, guard);
     if (pages != null) {
       Http2Requests.install(handler, pages);
     }

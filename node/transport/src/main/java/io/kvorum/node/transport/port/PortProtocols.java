@@ -2,6 +2,7 @@ package io.kvorum.node.transport.port;
 
 import io.grpc.ServerCredentials;
 import io.kvorum.node.net.background.Timers;
+import io.kvorum.node.net.http.BrowserGuard;
 import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.internals.GrpcConnection;
 import io.kvorum.node.transport.internals.PlainOrTls;
@@ -55,6 +56,7 @@ final class PortProtocols {
   private static final int MAX_DELAYED_BYTES = 1 << 10;
 
   private final @Nullable HttpHandler pages;
+  private final BrowserGuard guard;
   private final Http1Connections http1;
   private final OpenConnections open;
   private final OpenExchanges exchanges;
@@ -69,13 +71,12 @@ final class PortProtocols {
   /// HTTP/2 connections that arrive before this time of [System#nanoTime] are delayed.
   private volatile long delayedUntilNanos = System.nanoTime();
 
-  /// @param pages null for a gRPC-only port
   /// @param tls null for plaintext only
   /// @param plain whether plaintext is also accepted
   /// @param maxMessageBytes the size limit of a gRPC request
 
   PortProtocols(
-      @Nullable HttpHandler pages,
+      Ports.Content content,
       OpenConnections open,
       OpenExchanges exchanges,
       @Nullable ServerTls tls,
@@ -88,7 +89,8 @@ final class PortProtocols {
     this.timeouts = timeouts;
     this.maxMessageBytes = maxMessageBytes;
 
-    this.pages = pages;
+    this.pages = content.pages();
+    this.guard = content.guard();
     this.http1 = new Http1Connections(timeouts);
     this.open = open;
     this.exchanges = exchanges;
@@ -107,11 +109,17 @@ final class PortProtocols {
     grpc.interceptFrames(
         maxMessageBytes,
         maxStreams,
+        guard,
         served == null
             ? null
-            : (ctx, handler, stream) -> new Http2Exchange(ctx, handler, exchanges, stream, served),
+            : (ctx, handler, stream) ->
+                new Http2Exchange(ctx, handler, exchanges, stream, guarded(served, ctx)),
         TimeSlices::ofClient);
     return new Decision(grpc, tls != null && !plain);
+  }
+
+  private HttpHandler guarded(HttpHandler served, ChannelHandlerContext ctx) {
+    return new GuardedPages(served, guard, ctx.channel().localAddress());
   }
 
   private void sendAway(Channel channel) {
@@ -270,7 +278,7 @@ final class PortProtocols {
         hangUp(ctx);
         return;
       }
-      http1.install(ctx, pages);
+      http1.install(ctx, guarded(pages, ctx));
       ctx.pipeline().remove(this);
     }
 

@@ -6,6 +6,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.config.StartFailure;
+import io.kvorum.node.net.http.BrowserGuard;
 import io.kvorum.node.net.limits.OpenFiles;
 import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.internals.FrameLimits;
@@ -78,7 +79,9 @@ public final class Ports {
   /// What a port serves.
   ///
   /// @param pages null for a gRPC-only port
-  public record Content(List<ServerServiceDefinition> services, @Nullable HttpHandler pages) {
+  /// @param guard decides which requests reach the services and the pages
+  public record Content(
+      List<ServerServiceDefinition> services, @Nullable HttpHandler pages, BrowserGuard guard) {
     public Content {
       services = List.copyOf(services);
     }
@@ -126,7 +129,7 @@ public final class Ports {
       int spare) {
     var protocols =
         new PortProtocols(
-            content.pages(),
+            content,
             clients,
             exchanges,
             listener.secure() ? secured : null,

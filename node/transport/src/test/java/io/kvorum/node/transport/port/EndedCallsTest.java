@@ -15,6 +15,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.config.NodeConfig;
+import io.kvorum.node.net.http.BrowserGuard;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;
 import io.kvorum.node.proto.etcd.CompactionRequest;
@@ -362,7 +363,8 @@ final class EndedCallsTest {
         new Listener(host, new InetSocketAddress(host, PORT), true, false),
         new Ports.Content(
             services.stream().map(each -> ServerInterceptors.intercept(each, rejecting)).toList(),
-            null));
+            null,
+            BrowserGuard.DEFAULT));
     return ports;
   }
 

@@ -3,6 +3,7 @@ package io.kvorum.node.transport.port;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.config.NodeConfig;
+import io.kvorum.node.net.http.BrowserGuard;
 import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.internals.CurrentExecutor;
@@ -40,7 +41,9 @@ final class Http2ExchangeTest {
     try (EventLoops loops = EventLoops.start("requests")) {
       var ports = new Ports(loops, metrics, null, new Ports.Limits(1 << 20, calls, false));
       HttpHandler pages = _ -> costlyPage();
-      ports.listen(new Listener("test", address, true, false), new Ports.Content(List.of(), pages));
+      ports.listen(
+          new Listener("test", address, true, false),
+          new Ports.Content(List.of(), pages, BrowserGuard.DEFAULT));
       try (var client = new Socket()) {
         client.connect(address);
         client.getOutputStream().write(requests());

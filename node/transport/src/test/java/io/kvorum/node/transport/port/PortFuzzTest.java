@@ -8,6 +8,7 @@ import com.google.common.base.Throwables;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.node.net.http.BrowserGuard;
 import io.kvorum.node.proto.etcd.WatchCancelRequest;
 import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.etcd.WatchRequest;
@@ -132,7 +133,7 @@ final class PortFuzzTest extends FuzzTarget {
   private void listen() throws IOException {
     var protocols =
         new PortProtocols(
-            new Pages(),
+            new Ports.Content(List.of(), new Pages(), BrowserGuard.DEFAULT),
             new OpenConnections(),
             new OpenExchanges(),
             null,

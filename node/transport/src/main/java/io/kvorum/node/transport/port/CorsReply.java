@@ -1,4 +1,4 @@
-package io.kvorum.node.server.listener;
+package io.kvorum.node.transport.port;
 
 import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.http.HttpReply;
