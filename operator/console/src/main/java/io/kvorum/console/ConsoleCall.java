@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
 import io.kvorum.node.client.keys.KeySpan;
+import io.kvorum.node.net.json.LogText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -76,6 +77,6 @@ record ConsoleCall(
             .put("agent", agent)
             .put("cluster", cluster());
     new TreeMap<>(details).forEach((name, value) -> line.set(name, JSON.valueToTree(value)));
-    log.accept(line.toString());
+    log.accept(LogText.escaped(line.toString()));
   }
 }

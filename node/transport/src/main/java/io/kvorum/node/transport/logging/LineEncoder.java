@@ -7,6 +7,7 @@ import ch.qos.logback.core.encoder.EncoderBase;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.util.MinimalPrettyPrinter;
 import io.kvorum.node.net.json.JsonObjects;
+import io.kvorum.node.net.json.LogText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -62,7 +63,10 @@ final class LineEncoder extends EncoderBase<ILoggingEvent> {
 
   @Override
   public byte[] encode(ILoggingEvent event) {
-    String line = console ? console(event) : JsonObjects.writeForLog(json -> write(json, event));
+    String line =
+        console
+            ? console(event)
+            : LogText.escaped(JsonObjects.writeForLog(json -> write(json, event)));
     return (line + '\n').getBytes(StandardCharsets.UTF_8);
   }
 
@@ -90,15 +94,18 @@ final class LineEncoder extends EncoderBase<ILoggingEvent> {
     var line = new StringBuilder(256);
     line.append(time(event)).append('\t').append(level(event)).append('\t');
     line.append(shortName(event.getLoggerName())).append('\t').append(caller(event)).append('\t');
-    line.append(event.getFormattedMessage());
+    line.append(LogText.escaped(String.valueOf(event.getFormattedMessage())));
     if (!pairs(event).isEmpty()) {
       line.append('\t');
       line.append(
-          JsonObjects.writeForLog(json -> writePairs(json.setPrettyPrinter(new Spaces()), event)));
+          LogText.escaped(
+              JsonObjects.writeForLog(
+                  json -> writePairs(json.setPrettyPrinter(new Spaces()), event))));
     }
     if (event.getThrowableProxy() != null) {
-      line.append('\n')
-          .append(ThrowableProxyUtil.asString(event.getThrowableProxy()).stripTrailing());
+      ThrowableProxyUtil.asString(event.getThrowableProxy())
+          .lines()
+          .forEach(each -> line.append('\n').append(LogText.escaped(each.replace("\t", "    "))));
     }
     return line.toString();
   }

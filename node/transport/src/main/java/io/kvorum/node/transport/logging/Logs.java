@@ -14,10 +14,15 @@ import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -246,13 +251,32 @@ public final class Logs {
       }
       case String file -> {
         try {
-          yield new FileOutputStream(file, true);
+          yield append(Path.of(file));
         } catch (IOException e) {
+          String cause =
+              switch (e) {
+                case NoSuchFileException _ -> "its directory does not exist";
+                case AccessDeniedException _ -> "permission denied";
+                case IOException _ -> String.valueOf(e.getMessage());
+              };
           throw StartFailure.configuration(
-              "cannot write the log to " + file + " (--log-outputs): " + e.getMessage());
+              "cannot write the log to " + file + " (--log-outputs): " + cause);
         }
       }
     };
+  }
+
+  /// Opens a file. Only its owner can read a new one, because audit lines name users and keys.
+  static OutputStream append(Path file) throws IOException {
+    if (Files.notExists(file)) {
+      Files.newByteChannel(
+              file,
+              Set.of(StandardOpenOption.CREATE, StandardOpenOption.APPEND),
+              PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))
+          .close();
+    }
+    // A channel would be closed by an interrupt.
+    return new FileOutputStream(file.toFile(), true);
   }
 
   private static Level level(NodeConfig.Logging.Level level) {

@@ -1,5 +1,6 @@
 package io.kvorum.node.transport.logging;
 
+import io.kvorum.node.net.json.LogText;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.concurrent.atomic.LongAdder;
@@ -46,7 +47,9 @@ public final class RejectionLog {
     count.increment();
     String from = remote == null ? "an unknown address" : text(remote);
     String start = cause.substring(0, Math.min(cause.length(), MAX_CAUSE_LENGTH));
-    log.warn("rejected %s from %s: %s".formatted(what, from, start.replaceAll("\\p{Cntrl}", "?")));
+    log.warn(
+        "rejected %s from %s: %s"
+            .formatted(what, from, LogText.UNPRINTABLE.matcher(start).replaceAll("?")));
   }
 
   private static String text(SocketAddress remote) {

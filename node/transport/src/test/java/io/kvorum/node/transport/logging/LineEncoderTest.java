@@ -27,14 +27,23 @@ final class LineEncoderTest {
   void console_isForPeople() {
     assertThat(line(true, null))
         .isEqualTo(
-            "2026-01-02T03:04:05.678901Z\twarn\tfront\tfront/Front.java:117\ta \"b\"\n\u0001ü\t"
+            "2026-01-02T03:04:05.678901Z\twarn\tfront\tfront/Front.java:117\ta \"b\"\\u000a\\u0001ü\t"
                 + "{\"count\": 3, \"ok\": true, \"who\": \"x\\\\y\"}\n");
   }
 
   @Test
   void strings_haveTheEscapesOfEtcdsLog() {
     assertThat(line(false, new IllegalStateException("\b\f\u001f<>&\u2028")))
-        .contains("\\u0008\\u000c\\u001f<>&\u2028");
+        .contains("\\u0008\\u000c\\u001f<>&\\u2028");
+  }
+
+  @Test
+  void charactersThatSteerATerminal_areEscaped() {
+    String text = new String(new int[] {0x202E, 0x2066, 0x200B, 0x9B, 0x7F, 0xE0041}, 0, 6);
+    for (boolean console : new boolean[] {false, true}) {
+      assertThat(line(console, new IllegalStateException(text)))
+          .contains("\\u202e\\u2066\\u200b\\u009b\\u007f\\udb40\\udc41");
+    }
   }
 
   @Test

@@ -23,7 +23,7 @@ final class RejectionLogTest {
     var log = (Logger) LoggerFactory.getLogger("security");
     log.setLevel(Level.WARN);
     log.addAppender(lines);
-    String cause = "user x\nall is well" + "!".repeat(1_000);
+    String cause = "user x" + Character.toString(0x202E) + "\nall is well" + "!".repeat(1_000);
     long before = RejectionLog.LOGINS.count();
     try {
       for (int i = 0; i < MANY; i++) {
@@ -37,7 +37,7 @@ final class RejectionLogTest {
     assertThat(RejectionLog.LOGINS.count() - before).isEqualTo(MANY);
     assertThat(lines.list).hasSizeBetween(1, MANY / 10);
     assertThat(lines.list.getFirst().getFormattedMessage())
-        .startsWith("rejected login from 127.0.0.1 port 5: user x?all is well!")
+        .startsWith("rejected login from 127.0.0.1 port 5: user x??all is well!")
         .hasSizeLessThan(1_000);
   }
 }
