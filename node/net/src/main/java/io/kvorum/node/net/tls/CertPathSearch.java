@@ -3,11 +3,13 @@ package io.kvorum.node.net.tls;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Searches for a path from a certificate to a trusted one, through the presented chain.
@@ -22,10 +24,17 @@ final class CertPathSearch {
   private final Set<X509Certificate> trusted;
   private final List<X509Certificate> shown;
   private final KeyPurpose purpose;
+  private final Function<List<X509Certificate>, Instant> time;
   private int signatureChecks;
 
   /// @param shown the leaf certificate, followed by possible intermediates
-  CertPathSearch(Set<X509Certificate> trusted, List<X509Certificate> shown, KeyPurpose purpose) {
+  /// @param time tells when a path must be valid
+  CertPathSearch(
+      Set<X509Certificate> trusted,
+      List<X509Certificate> shown,
+      KeyPurpose purpose,
+      Function<List<X509Certificate>, Instant> time) {
+    this.time = time;
     this.trusted = trusted;
     this.shown = shown;
     this.purpose = purpose;
@@ -48,7 +57,7 @@ final class CertPathSearch {
   /// Returns why the path cannot be extended to a valid one, or null if it can.
   private @Nullable String rejection(List<X509Certificate> path) {
     return trusted.contains(path.getLast())
-        ? new PathValidation(path, purpose).rejection()
+        ? new PathValidation(path, purpose, time.apply(path)).rejection()
         : rejectionAbove(path);
   }
 

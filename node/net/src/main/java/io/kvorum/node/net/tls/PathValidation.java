@@ -14,6 +14,7 @@ import java.security.cert.X509Certificate;
 import java.security.spec.PSSParameterSpec;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.Date;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -27,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 /// take their common names for hosts, and so reject users' certificates.
 ///
 /// @param path the leaf, then each certificate's issuer; the last one is trusted
-record PathValidation(List<X509Certificate> path, KeyPurpose purpose) {
+/// @param time when the certificates must be valid
+record PathValidation(List<X509Certificate> path, KeyPurpose purpose, Instant time) {
 
   /// The key usage bit `keyCertSign`.
   private static final int SIGNS_CERTIFICATES = 5;
@@ -81,11 +83,11 @@ record PathValidation(List<X509Certificate> path, KeyPurpose purpose) {
     return null;
   }
 
-  private static @Nullable String rejectionByPkix(
-      List<X509Certificate> below, X509Certificate anchor) {
+  private @Nullable String rejectionByPkix(List<X509Certificate> below, X509Certificate anchor) {
     try {
       var trusted = new TrustAnchor(anchor.getSubjectX500Principal(), anchor.getPublicKey(), null);
       var parameters = new PKIXParameters(Set.of(trusted));
+      parameters.setDate(Date.from(time));
       parameters.setRevocationEnabled(false);
       parameters.setPolicyQualifiersRejected(false);
       CertPathValidator.getInstance("PKIX")
@@ -139,14 +141,13 @@ record PathValidation(List<X509Certificate> path, KeyPurpose purpose) {
     return problemWithDates(anchor);
   }
 
-  private static @Nullable String problemWithDates(X509Certificate certificate) {
+  private @Nullable String problemWithDates(X509Certificate certificate) {
     Instant from = certificate.getNotBefore().toInstant();
     Instant until = certificate.getNotAfter().toInstant();
-    Instant now = Instant.now();
-    if (now.isAfter(until)) {
+    if (time.isAfter(until)) {
       return "expired at " + until;
     }
-    return now.isBefore(from) ? "is valid only from " + from : null;
+    return time.isBefore(from) ? "is valid only from " + from : null;
   }
 
   private boolean allowsPurpose(X509Certificate certificate) {

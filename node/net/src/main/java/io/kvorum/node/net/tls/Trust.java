@@ -9,7 +9,9 @@ import java.security.KeyStore;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -59,6 +61,21 @@ public final class Trust extends X509ExtendedTrustManager {
   /// Trusts any certificate. The connection is encrypted but not authenticated.
   public static Trust anyCertificate(Rule rule) {
     return new Trust(null, rule);
+  }
+
+  /// Returns the rule for connections that are already open: their chains must still lead to one of
+  /// these CAs. As in etcd, a certificate may have expired since its handshake.
+  ///
+  /// @param ofClients whether the chains are those of clients, and not of servers
+  public static Rule ofOpenConnections(Collection<X509Certificate> authorities, boolean ofClients) {
+    Set<X509Certificate> trusted = new LinkedHashSet<>(authorities);
+    KeyPurpose purpose = ofClients ? KeyPurpose.CLIENT : KeyPurpose.SERVER;
+    return shown -> new CertPathSearch(trusted, List.of(shown), purpose, Trust::start).require();
+  }
+
+  /// Returns when the last certificate of a path became valid.
+  private static Instant start(List<X509Certificate> path) {
+    return Collections.max(path.stream().map(each -> each.getNotBefore().toInstant()).toList());
   }
 
   /// Returns the CAs in the JVM's trust store. Reading them is slow.
@@ -122,7 +139,7 @@ public final class Trust extends X509ExtendedTrustManager {
             "certificate %s is not valid for %s, only for %s"
                 .formatted(shown[0].getSubjectX500Principal(), host, names(shown[0])));
       }
-      new CertPathSearch(authorities, List.of(shown), purpose).require();
+      new CertPathSearch(authorities, List.of(shown), purpose, _ -> Instant.now()).require();
     }
     rule.check(shown);
   }

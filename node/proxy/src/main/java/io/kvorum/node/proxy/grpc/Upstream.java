@@ -15,10 +15,11 @@ import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.transport.limits.TcpKeepAlive;
 import io.kvorum.node.transport.port.EventLoops;
 import io.kvorum.node.transport.tls.ClientTls;
+import io.kvorum.node.transport.tls.CurrentTls;
+import io.kvorum.node.transport.tls.ReloadingSslContext;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
-import io.netty.handler.ssl.SslContext;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -51,23 +52,26 @@ final class Upstream implements AutoCloseable {
 
   private final MemberResolver members;
   private final ManagedChannel channel;
-  private final @Nullable SslContext tls;
+  private final @Nullable CurrentTls tls;
   private final Timers.Timer retrying;
 
   private Upstream(
       MemberResolver members,
       ProxyConfig.Dialling dialling,
       EventLoops loops,
-      @Nullable SslContext tls) {
+      @Nullable CurrentTls tls) {
     this.members = members;
     this.tls = tls;
     NameResolverRegistry.getDefaultRegistry().register(members);
     NettyChannelBuilder builder =
         NettyChannelBuilder.forTarget(MemberResolver.SCHEME + ":///members")
             .eventLoopGroup(loops.group())
-            .channelFactory(() ->
-                TcpKeepAlive.enable(
-                    loops.nativeTransport() ? new EpollSocketChannel() : new NioSocketChannel()))
+            .channelFactory(() -> {
+              var socket =
+                  TcpKeepAlive.enable(
+                      loops.nativeTransport() ? new EpollSocketChannel() : new NioSocketChannel());
+              return tls == null ? socket : tls.watch(socket);
+            })
             .directExecutor()
             .defaultServiceConfig(HEALTH_CHECKS)
             .disableServiceConfigLookUp()
@@ -88,7 +92,9 @@ final class Upstream implements AutoCloseable {
     if (tls == null) {
       builder.negotiationType(NegotiationType.PLAINTEXT);
     } else {
-      builder.negotiationType(NegotiationType.TLS).sslContext(tls);
+      builder
+          .negotiationType(NegotiationType.TLS)
+          .sslContext(new ReloadingSslContext(tls::context));
     }
     VerifyingBalancer.install(
         builder,

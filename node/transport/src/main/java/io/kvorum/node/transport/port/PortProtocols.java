@@ -158,6 +158,7 @@ final class PortProtocols {
             hangUp(ctx);
           });
       if (secure && tls != null) {
+        tls.watch(ctx.channel());
         sslHandler = handshakes.addBefore(ctx, tls.context());
         sslHandler.setHandshakeTimeoutMillis(timeouts.decisionMillis());
         ConnectionMemory.of(ctx.channel()).keep(TLS_BYTES);

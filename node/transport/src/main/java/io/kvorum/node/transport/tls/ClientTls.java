@@ -10,8 +10,8 @@ import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
-import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
@@ -21,25 +21,22 @@ public final class ClientTls {
 
   private ClientTls() {}
 
-  /// Returns a proxy's context, which reloads its files. A certificate that names a user is
-  /// rejected, because every client of the proxy would act as that user.
-  public static SslContext ofProxy(DiscoveryConfig.Tls files) {
-    return new ReloadingSslContext(renewed(files));
+  /// Returns a proxy's TLS, which follows its files. A certificate that names a user is rejected,
+  /// because every client of the proxy would act as that user.
+  public static CurrentTls ofProxy(DiscoveryConfig.Tls files) {
+    return new CurrentTls(
+        List.of(files.certificate(), files.key(), files.authorities()),
+        () -> {
+          requireNoCommonName(files);
+          return load("--", files);
+        },
+        Optional::empty);
   }
 
   /// Like [#ofProxy], as a JDK context for protocols other than gRPC.
   public static Supplier<SSLContext> contextOfProxy(DiscoveryConfig.Tls files) {
-    Supplier<SslContext> renewed = renewed(files);
-    return () -> ofJdk(renewed.get());
-  }
-
-  private static Supplier<SslContext> renewed(DiscoveryConfig.Tls files) {
-    return TlsReloader.ofContext(
-        List.of(files.certificate(), files.key(), files.authorities()),
-        () -> {
-          requireNoCommonName(files);
-          return of("--", files);
-        });
+    CurrentTls current = ofProxy(files);
+    return () -> ofJdk(current.context());
   }
 
   private static void requireNoCommonName(DiscoveryConfig.Tls files) {
@@ -76,6 +73,10 @@ public final class ClientTls {
   ///
   /// @param flagPrefix the prefix of its flags' names, for messages
   public static SslContext of(String flagPrefix, DiscoveryConfig.Tls files) {
+    return load(flagPrefix, files).context();
+  }
+
+  private static LoadedTls load(String flagPrefix, DiscoveryConfig.Tls files) {
     SslContextBuilder builder =
         GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);
     if (!files.certificate().isEmpty()) {
@@ -84,22 +85,19 @@ public final class ClientTls {
               flagPrefix + "cert", files.certificate(), flagPrefix + "key", files.key());
       builder.keyManager(pair.key(), pair.chain());
     }
+    Authorities trusted =
+        files.trustsAll()
+            ? Authorities.NONE
+            : Authorities.read(flagPrefix + "cacert", files.authorities());
     builder.trustManager(
         files.trustsAll()
             ? Trust.anyCertificate(_ -> {})
-            : Trust.in(authorities(flagPrefix, files), _ -> {}));
+            : Trust.in(trusted.certificates(), _ -> {}));
     try {
-      return builder.build();
+      return new LoadedTls(builder.build(), trusted.forOpenConnections(/* ofClients= */ false));
     } catch (SSLException e) {
       throw StartFailure.configuration(
           "cannot set up TLS from " + flagPrefix + "cert and " + flagPrefix + "key: " + e);
     }
-  }
-
-  private static List<X509Certificate> authorities(String flagPrefix, DiscoveryConfig.Tls files) {
-    return files.authorities().isEmpty()
-        ? Trust.machineAuthorities()
-        : PemFile.read(flagPrefix + "cacert", files.authorities(), StartFailure::configuration)
-            .certificates();
   }
 }

@@ -4,11 +4,10 @@ import com.google.common.base.Suppliers;
 import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.config.TlsFiles;
 import io.kvorum.node.config.Url;
-import io.netty.handler.ssl.SslContext;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -59,7 +58,7 @@ public final class NodeTls {
         ? accepting(
             files,
             plane,
-            isOptional ? plane::acceptingAnybody : plane::acceptingClients,
+            isOptional ? TlsContextFactory::acceptingAnybody : TlsContextFactory::acceptingClients,
             isOptional)
         : null;
   }
@@ -108,10 +107,11 @@ public final class NodeTls {
     }
     var plane = new TlsContextFactory("--peer-", files);
     ServerTls accepting =
-        files.canListen() ? accepting(files, plane, plane::acceptingPeers, false) : null;
-    return Optional.of(
-        new PeerTls(
-            Optional.ofNullable(accepting), TlsReloader.ofContext(files(files), plane::dialling)));
+        files.canListen()
+            ? accepting(files, plane, TlsContextFactory::acceptingPeers, false)
+            : null;
+    CurrentTls dialling = plane.follow(TlsContextFactory::dialling);
+    return Optional.of(new PeerTls(Optional.ofNullable(accepting), () -> dialling));
   }
 
   /// Returns the TLS for calls to the other members' client ports.
@@ -120,27 +120,18 @@ public final class NodeTls {
   }
 
   private static PeerTls onDemand(TlsFiles files) {
-    var contexts =
-        Suppliers.memoize(() ->
-            TlsReloader.ofContext(files(files), new TlsContextFactory("--", files)::dialling));
-    return new PeerTls(Optional.empty(), () -> contexts.get().get());
+    return new PeerTls(
+        Optional.empty(),
+        Suppliers.memoize(
+            () -> new TlsContextFactory("--", files).follow(TlsContextFactory::dialling)));
   }
 
   private static ServerTls accepting(
-      TlsFiles files, TlsContextFactory plane, Supplier<SslContext> contexts, boolean isOptional) {
+      TlsFiles files,
+      TlsContextFactory plane,
+      Function<TlsContextFactory, LoadedTls> context,
+      boolean isOptional) {
     return new ServerTls(
-        TlsReloader.ofContext(files(files), contexts),
-        plane.rules(),
-        files.requireClientCertificate() && !isOptional);
-  }
-
-  private static List<String> files(TlsFiles files) {
-    return List.of(
-        files.certificate(),
-        files.key(),
-        files.dialCertificate(),
-        files.dialKey(),
-        files.authorities(),
-        files.revocations());
+        plane.follow(context), plane.rules(), files.requireClientCertificate() && !isOptional);
   }
 }

@@ -1,6 +1,5 @@
 package io.kvorum.node.transport.tls;
 
-import io.netty.handler.ssl.SslContext;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -8,4 +7,4 @@ import java.util.function.Supplier;
 /// used without a restart.
 ///
 /// @param accepting absent if there is no certificate for listeners
-public record PeerTls(Optional<ServerTls> accepting, Supplier<SslContext> dialling) {}
+public record PeerTls(Optional<ServerTls> accepting, Supplier<CurrentTls> dialling) {}

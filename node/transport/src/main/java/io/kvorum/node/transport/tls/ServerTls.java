@@ -2,6 +2,7 @@ package io.kvorum.node.transport.tls;
 
 import io.kvorum.node.net.tls.CertificateRules;
 import io.kvorum.node.transport.logging.RejectionLog;
+import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
 import java.net.SocketAddress;
 import java.nio.channels.ClosedChannelException;
@@ -9,7 +10,6 @@ import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
-import java.util.function.Supplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLProtocolException;
 import javax.net.ssl.SSLSession;
@@ -21,19 +21,24 @@ import org.jspecify.annotations.Nullable;
 /// revoked or expired certificate would keep working as long as its session can be resumed.
 public final class ServerTls {
 
-  private final Supplier<SslContext> contexts;
+  private final CurrentTls current;
   private final CertificateRules rules;
   private final boolean requireCertificate;
 
-  ServerTls(Supplier<SslContext> contexts, CertificateRules rules, boolean requireCertificate) {
-    this.contexts = contexts;
+  ServerTls(CurrentTls current, CertificateRules rules, boolean requireCertificate) {
+    this.current = current;
     this.rules = rules;
     this.requireCertificate = requireCertificate;
   }
 
   /// Returns the context for the next connection.
   public SslContext context() {
-    return contexts.get();
+    return current.context();
+  }
+
+  /// As [CurrentTls#watch].
+  public void watch(Channel connection) {
+    current.watch(connection);
   }
 
   /// Whether clients must present a certificate.

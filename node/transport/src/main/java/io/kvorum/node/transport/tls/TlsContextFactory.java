@@ -4,7 +4,7 @@ import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.config.TlsFiles;
 import io.kvorum.node.net.tls.CertificateRules;
 import io.kvorum.node.net.tls.Pem;
-import io.kvorum.node.net.tls.PemFile;
+import io.kvorum.node.net.tls.Revocations;
 import io.kvorum.node.net.tls.ServerNames;
 import io.kvorum.node.net.tls.Trust;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
@@ -20,9 +20,13 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -43,31 +47,52 @@ final class TlsContextFactory {
 
   private final String flagPrefix;
   private final TlsFiles files;
+  private final Supplier<Optional<Revocations>> revocations;
   private final CertificateRules rules;
 
   /// @param flagPrefix the prefix of the flags' names: `--` or `--peer-`
   TlsContextFactory(String flagPrefix, TlsFiles files) {
     this.flagPrefix = flagPrefix;
     this.files = files;
+    this.revocations = TlsReloader.ofRevocations(files.revocations());
     this.rules =
         new CertificateRules(
-            TlsReloader.ofRevocations(files.revocations()),
-            files.allowedCommonNames(),
-            files.allowedHostnames());
+            this::requireNotRevoked, files.allowedCommonNames(), files.allowedHostnames());
+  }
+
+  private void requireNotRevoked(X509Certificate[] chain) throws CertificateException {
+    Optional<Revocations> list = revocations.get();
+    if (list.isPresent()) {
+      list.get().check(chain);
+    }
+  }
+
+  /// Follows the files with one of the contexts below.
+  CurrentTls follow(Function<TlsContextFactory, LoadedTls> context) {
+    return new CurrentTls(
+        List.of(
+            files.certificate(),
+            files.key(),
+            files.dialCertificate(),
+            files.dialKey(),
+            files.authorities(),
+            files.revocations()),
+        () -> context.apply(this),
+        revocations);
   }
 
   /// Returns a context for a port that serves both gRPC and HTTP.
-  SslContext acceptingClients() {
+  LoadedTls acceptingClients() {
     return accepting(CLIENT_PORT, ClientAuth.REQUIRE);
   }
 
   /// The same, for clients that may come without a certificate.
-  SslContext acceptingAnybody() {
+  LoadedTls acceptingAnybody() {
     return accepting(CLIENT_PORT, ClientAuth.OPTIONAL);
   }
 
   /// Returns a context for a gRPC-only port.
-  SslContext acceptingPeers() {
+  LoadedTls acceptingPeers() {
     return accepting(GRPC_ONLY, ClientAuth.REQUIRE);
   }
 
@@ -76,7 +101,7 @@ final class TlsContextFactory {
     return rules;
   }
 
-  SslContext dialling() {
+  LoadedTls dialling() {
     SslContextBuilder builder = SslContextBuilder.forClient();
     boolean own = !files.dialCertificate().isEmpty();
     if (own || files.canListen()) {
@@ -84,16 +109,21 @@ final class TlsContextFactory {
       builder.keyManager(pair.key(), pair.chain());
     }
     boolean nobodyToTrust = files.isSelfSigned() && files.authorities().isEmpty();
+    Authorities trusted = nobodyToTrust ? Authorities.NONE : authorities();
     Trust trust =
-        nobodyToTrust ? Trust.anyCertificate(rules::check) : Trust.in(authorities(), rules::check);
+        nobodyToTrust
+            ? Trust.anyCertificate(rules::check)
+            : Trust.in(trusted.certificates(), rules::check);
     try {
-      return builder
-          .sslProvider(SslProvider.JDK)
-          .trustManager(trust)
-          .protocols(versions())
-          .ciphers(cipherSuites())
-          .applicationProtocolConfig(alpn(GRPC_ONLY))
-          .build();
+      SslContext context =
+          builder
+              .sslProvider(SslProvider.JDK)
+              .trustManager(trust)
+              .protocols(versions())
+              .ciphers(cipherSuites())
+              .applicationProtocolConfig(alpn(GRPC_ONLY))
+              .build();
+      return new LoadedTls(context, trusted.forOpenConnections(/* ofClients= */ false));
     } catch (SSLException | IllegalArgumentException e) {
       throw cannotSetUp(e);
     }
@@ -101,21 +131,24 @@ final class TlsContextFactory {
 
   /// It does without `SslContextBuilder`, whose first server context parses a sample key and so
   /// loads Bouncy Castle's whole provider. That was a tenth of the CPU time of a start.
-  private SslContext accepting(List<String> protocols, ClientAuth demand) {
+  private LoadedTls accepting(List<String> protocols, ClientAuth demand) {
     ServerNames.ignore();
     KeyPairFiles pair = listenPair();
     boolean verifies = files.requireClientCertificate();
-    Trust trust = Trust.in(verifies ? authorities() : List.of(), rules::check);
+    Authorities trusted = verifies ? authorities() : Authorities.NONE;
+    Trust trust = Trust.in(trusted.certificates(), rules::check);
     try {
-      return new JdkSslContext(
-          Pem.serverContext(pair.chain(), pair.key(), trust),
-          /* isClient= */ false,
-          cipherSuites(),
-          IdentityCipherSuiteFilter.INSTANCE,
-          alpn(protocols),
-          verifies ? demand : ClientAuth.NONE,
-          versions().toArray(String[]::new),
-          /* startTls= */ false);
+      var context =
+          new JdkSslContext(
+              Pem.serverContext(pair.chain(), pair.key(), trust),
+              /* isClient= */ false,
+              cipherSuites(),
+              IdentityCipherSuiteFilter.INSTANCE,
+              alpn(protocols),
+              verifies ? demand : ClientAuth.NONE,
+              versions().toArray(String[]::new),
+              /* startTls= */ false);
+      return new LoadedTls(context, trusted.forOpenConnections(/* ofClients= */ true));
     } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
       throw cannotSetUp(e);
     }
@@ -197,11 +230,7 @@ final class TlsContextFactory {
     }
   }
 
-  private List<X509Certificate> authorities() {
-    return files.authorities().isEmpty()
-        ? Trust.machineAuthorities()
-        : PemFile.read(
-                flagPrefix + "trusted-ca-file", files.authorities(), StartFailure::configuration)
-            .certificates();
+  private Authorities authorities() {
+    return Authorities.read(flagPrefix + "trusted-ca-file", files.authorities());
   }
 }

@@ -1,9 +1,7 @@
 package io.kvorum.node.transport.tls;
 
 import io.kvorum.node.net.tls.Revocations;
-import io.kvorum.node.net.tls.Trust;
 import io.kvorum.node.transport.logging.Logs;
-import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.file.Files;
@@ -13,8 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,6 +30,9 @@ public final class TlsReloader<T> implements Supplier<T> {
   /// How often a revocation list is checked. People try a certificate right after revoking it.
   private static final Duration REVOCATIONS_INTERVAL = Duration.ofMillis(100);
 
+  /// After this many checks without a change, whoever wrote the files is taken to have finished.
+  private static final int SETTLING_CHECKS = 2;
+
   private final List<Path> files;
   private final Supplier<T> source;
 
@@ -37,6 +40,11 @@ public final class TlsReloader<T> implements Supplier<T> {
   private final Predicate<T> isSound;
 
   private volatile T current;
+
+  /// The current value once its files have settled, and null until then.
+  private volatile @Nullable T settled;
+
+  private int unchangedChecks;
   private List<Object> state;
   private String lastFailure = "";
 
@@ -46,28 +54,29 @@ public final class TlsReloader<T> implements Supplier<T> {
     this.isSound = isSound;
     this.state = poll();
     this.current = source.get();
+    this.settled = current;
   }
 
   /// Follows the files of a context. While they are invalid, the previous context stays in use.
   ///
   /// @param files the configured paths; empty ones are skipped
-  static Supplier<SslContext> ofContext(List<String> files, Supplier<SslContext> source) {
+  static <T> TlsReloader<T> ofContext(List<String> files, Supplier<T> source) {
     var reloader = new TlsReloader<>(files, source, _ -> true);
-    follow(new WeakReference<>(reloader), CONTEXT_INTERVAL);
+    follow(reloader, CONTEXT_INTERVAL, TlsReloader::maybeReload);
     return reloader;
   }
 
-  /// Returns the rule of a revocation list.
+  /// Follows a revocation list.
   ///
   /// @param file empty for none
-  static Trust.Rule ofRevocations(String file) {
+  static Supplier<Optional<Revocations>> ofRevocations(String file) {
     if (file.isEmpty()) {
-      return _ -> {};
+      return Optional::empty;
     }
     var reloader =
         new TlsReloader<>(List.of(file), () -> Revocations.read(file), Revocations::isReadable);
-    follow(new WeakReference<>(reloader), REVOCATIONS_INTERVAL);
-    return chain -> reloader.get().check(chain);
+    follow(reloader, REVOCATIONS_INTERVAL, TlsReloader::maybeReload);
+    return () -> Optional.of(reloader.get());
   }
 
   /// Follows a file with a password. It is empty while the file cannot be read.
@@ -78,7 +87,7 @@ public final class TlsReloader<T> implements Supplier<T> {
       return () -> "";
     }
     var reloader = new TlsReloader<>(List.of(file), () -> text(file), text -> !text.isEmpty());
-    follow(new WeakReference<>(reloader), CONTEXT_INTERVAL);
+    follow(reloader, CONTEXT_INTERVAL, TlsReloader::maybeReload);
     return reloader;
   }
 
@@ -95,19 +104,26 @@ public final class TlsReloader<T> implements Supplier<T> {
     return current;
   }
 
-  /// Starts the thread that polls the files. It ends when the reloader is garbage collected.
-  private static void follow(WeakReference<TlsReloader<?>> reference, Duration interval) {
+  /// Returns the value, unless its files have just changed or cannot be used. A bundle of CAs that
+  /// is written in parts is valid after each part.
+  Optional<T> settled() {
+    return Optional.ofNullable(settled);
+  }
+
+  /// Starts a thread that repeats a step. It ends when its subject is garbage collected.
+  static <S> void follow(S subject, Duration interval, Consumer<S> step) {
     // The members of a warm-up end before their certificates do, and their files are then deleted.
     if (Logs.isMuted()) {
       return;
     }
+    var reference = new WeakReference<>(subject);
     Thread.ofPlatform()
         .daemon()
         .name("tls-files")
         .start(() -> {
           while (!reference.refersTo(null)) {
             LockSupport.parkNanos(interval.toNanos());
-            Optional.ofNullable(reference.get()).ifPresent(TlsReloader::maybeReload);
+            Optional.ofNullable(reference.get()).ifPresent(step);
           }
         });
   }
@@ -115,8 +131,14 @@ public final class TlsReloader<T> implements Supplier<T> {
   private void maybeReload() {
     List<Object> seen = poll();
     if (seen.equals(state) && isSound.test(current)) {
+      unchangedChecks = Math.min(unchangedChecks + 1, SETTLING_CHECKS);
+      if (unchangedChecks == SETTLING_CHECKS) {
+        settled = current;
+      }
       return;
     }
+    settled = null;
+    unchangedChecks = 0;
     try {
       current = source.get();
       state = seen;

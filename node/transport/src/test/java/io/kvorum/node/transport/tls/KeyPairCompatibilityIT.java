@@ -193,8 +193,8 @@ final class KeyPairCompatibilityIT {
                 0));
     try {
       return handshake(
-          factory.dialling().newHandler(ByteBufAllocator.DEFAULT, address, 2380),
-          factory.acceptingPeers().newHandler(ByteBufAllocator.DEFAULT));
+          factory.dialling().context().newHandler(ByteBufAllocator.DEFAULT, address, 2380),
+          factory.acceptingPeers().context().newHandler(ByteBufAllocator.DEFAULT));
     } catch (StartFailure rejection) {
       return List.of(rejection.toString());
     }

@@ -65,6 +65,7 @@ final class TlsReloaderIT {
 
     Await.until("the reload fails and is retried", Duration.ofMinutes(2), () -> loads.get() > 2);
     assertThat(contexts.get()).isSameAs(first);
+    assertThat(contexts.settled()).as("what may close connections").isEmpty();
   }
 
   /// Opening a pipe without a writer hangs, as a file on a lost network mount does.

@@ -7,8 +7,10 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.node.config.Endpoint;
 import io.kvorum.node.net.dns.HostNameResolver;
 import io.kvorum.node.net.limits.CpuLimit;
+import io.kvorum.node.transport.tls.CurrentTls;
 import io.kvorum.node.transport.tls.PeerTls;
 import io.kvorum.node.transport.tls.ReloadingSslContext;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.epoll.Epoll;
@@ -61,7 +63,7 @@ final class PeerChannels {
                     InetSocketAddress.createUnresolved(member.host(), member.port())))
             .intercept(interceptors)
             .eventLoopGroup(loops)
-            .channelType(Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class)
+            .channelFactory(PeerChannels::socket)
             .executor(callbacks)
             .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
             .withOption(ChannelOption.TCP_NODELAY, true)
@@ -75,14 +77,20 @@ final class PeerChannels {
       builder.withOption(LINEAR_TIMEOUTS, 1);
     }
     if ("https".equals(url.getScheme()) && tls.isPresent()) {
+      CurrentTls current = tls.get().dialling().get();
       builder
+          .channelFactory(() -> current.watch(socket()))
           .negotiationType(NegotiationType.TLS)
-          .sslContext(ReloadingSslContext.diallingPeers(tls.get().dialling()));
+          .sslContext(ReloadingSslContext.diallingPeers(current::context));
     } else if ("https".equals(url.getScheme())) {
       builder.negotiationType(NegotiationType.TLS);
     } else {
       builder.negotiationType(NegotiationType.PLAINTEXT);
     }
     return builder.build();
+  }
+
+  private static Channel socket() {
+    return Epoll.isAvailable() ? new EpollSocketChannel() : new NioSocketChannel();
   }
 }

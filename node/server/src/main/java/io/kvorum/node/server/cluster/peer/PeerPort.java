@@ -145,7 +145,7 @@ public final class PeerPort implements AutoCloseable {
     builder
         .bossEventLoopGroup(loops)
         .workerEventLoopGroup(loops)
-        .channelFactory(this::listener)
+        .channelFactory(() -> listener(tls))
         .directExecutor()
         .fallbackHandlerRegistry(new Served())
         .initialFlowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
@@ -164,14 +164,16 @@ public final class PeerPort implements AutoCloseable {
     return builder;
   }
 
-  private ServerChannel listener() {
+  private ServerChannel listener(@Nullable ServerTls tls) {
     ServerChannel listener =
         connections
             .listeners(
                 Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class,
                 0)
             .newChannel();
-    listener.pipeline().addLast(new FailedHandshakes());
+    if (tls != null) {
+      listener.pipeline().addLast(new Handshakes(tls));
+    }
     return listener;
   }
 

@@ -89,7 +89,7 @@ final class PeerCertificatesIT {
   private static String describeBetween(PeerTls accepting, PeerTls dialling) throws Exception {
     Server server = server(accepting.accepting().orElseThrow());
     try {
-      return describe(server, dialling.dialling().get());
+      return describe(server, dialling.dialling().get().context());
     } finally {
       server.shutdownNow();
     }

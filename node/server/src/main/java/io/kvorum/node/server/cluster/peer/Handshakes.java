@@ -8,12 +8,19 @@ import io.netty.handler.ssl.SslHandler;
 import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;
 
-/// Logs failed TLS handshakes. It is a Netty handler, because gRPC does not report such
-/// connections.
-final class FailedHandshakes extends ChannelInboundHandlerAdapter {
+/// Follows the TLS handshakes of the peer port: it logs those that fail, and has the others
+/// watched. It is a Netty handler, because gRPC neither reports the former nor can close the
+/// latter.
+final class Handshakes extends ChannelInboundHandlerAdapter {
+  private final ServerTls tls;
+
+  Handshakes(ServerTls tls) {
+    this.tls = tls;
+  }
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object accepted) {
+    tls.watch((Channel) accepted);
     ((Channel) accepted).pipeline().addLast(new Watch());
     ctx.fireChannelRead(accepted);
   }
