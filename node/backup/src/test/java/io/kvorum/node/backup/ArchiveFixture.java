@@ -43,6 +43,11 @@ final class ArchiveFixture {
         }
 
         @Override
+        public String v2Sha256(Path dataDirectory) {
+          return losesV2 ? "" : ModelState.read(dataDirectory).v2Sha256();
+        }
+
+        @Override
         public void save(Path dataDirectory, Path backup) {
           ModelState.read(dataDirectory).write(backup);
           afterSave.accept(backup);
@@ -70,6 +75,9 @@ final class ArchiveFixture {
 
   /// Gets each file that a verification has saved from its data directory.
   Consumer<Path> afterSave = _ -> {};
+
+  /// Whether a verification finds no keys of API v2 in what it has restored.
+  boolean losesV2;
 
   private final Path directory;
 

@@ -131,6 +131,8 @@ final class ArchiveSimulationTest {
         }
         default -> store.write(List.of(key), "v" + values++, 0);
       }
+      // It draws nothing, and changes rarely enough that some deltas leave the tree out.
+      store.v2Index += key.equals("k0") ? 1 : 0;
     }
 
     private long recentRevision() {
@@ -240,6 +242,7 @@ final class ArchiveSimulationTest {
         if (restored.warnings().isEmpty()) {
           assertThat(restored.state().users()).isEqualTo(store.users);
           assertThat(restored.state().leases()).isEqualTo(store.leases);
+          assertThat(restored.state().v2Index()).isEqualTo(store.v2Index);
         }
       }
     }
@@ -304,8 +307,12 @@ final class ArchiveSimulationTest {
 
     private Restored checked(Restored restored) {
       ModelState state = restored.state();
+      if (!tampers && !races) {
+        assertThat(restored.warnings()).noneMatch(warning -> warning.contains("API v2"));
+      }
       List<Change> history = Objects.requireNonNull(histories.get(restored.last()));
-      var model = new ModelState(history, -1, state.leases(), state.users(), state.authRevision());
+      var model =
+          new ModelState(history, -1, state.leases(), state.users(), state.authRevision(), 0);
       assertThat(state.left(state.revision(), state.compactRevision()))
           .isEqualTo(model.left(state.revision(), state.compactRevision()));
       assertThat(state.keysAt(state.revision()).values())

@@ -4,11 +4,15 @@ import com.google.protobuf.ByteString;
 import io.kvorum.node.etcdformat.BackupContents;
 import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.LeasesAndAccounts;
+import io.kvorum.node.etcdformat.V2Bucket;
+import io.kvorum.node.etcdformat.V2Nodes;
+import io.kvorum.node.etcdformat.V2Summary;
 import io.kvorum.node.etcdformat.bolt.BoltBucket;
 import io.kvorum.node.etcdformat.bolt.BoltEntries;
 import io.kvorum.node.etcdformat.bolt.BoltFile;
 import io.kvorum.node.etcdformat.bolt.BoltImage;
 import io.kvorum.node.proto.archive.BackupRow;
+import io.kvorum.node.proto.archive.SavedV2Node;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -19,6 +23,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -26,14 +32,18 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The state of a store, as the tests model it. It reads and writes etcd's backup format.
+///
+/// @param v2Index stands for the whole tree of API v2
 record ModelState(
     List<Change> history,
     long compactRevision,
     SortedSet<Long> leases,
     SortedSet<String> users,
-    long authRevision) {
+    long authRevision,
+    long v2Index) {
 
   /// A put, or a deletion if the value is empty.
   record Change(long revision, long position, String key, String value, long lease) {
@@ -70,7 +80,8 @@ record ModelState(
   }
 
   ModelState compactedAt(long revision) {
-    return new ModelState(left(revision(), revision), revision, leases, users, authRevision);
+    return new ModelState(
+        left(revision(), revision), revision, leases, users, authRevision, v2Index);
   }
 
   long hash(long upTo) {
@@ -88,6 +99,30 @@ record ModelState(
         .toList();
   }
 
+  List<byte[]> v2Nodes() {
+    var root = SavedV2Node.newBuilder().setPath("/").setDirectory(true).setModifiedIndex(v2Index);
+    return v2Index == 0 ? List.of() : List.of(root.build().toByteArray());
+  }
+
+  V2Nodes v2() {
+    return () ->
+        new V2Nodes.Cursor() {
+          private final Iterator<byte[]> nodes = v2Nodes().iterator();
+
+          @Override
+          public byte @Nullable [] next() {
+            return nodes.hasNext() ? nodes.next() : null;
+          }
+
+          @Override
+          public void close() {}
+        };
+  }
+
+  String v2Sha256() {
+    return V2Summary.of(v2()).map(V2Summary::sha256).orElse("");
+  }
+
   void write(Path file) {
     var rows = new ArrayList<>(leasesAndUsers());
     left(revision(), compactRevision).forEach(change -> rows.add(change.row()));
@@ -103,6 +138,8 @@ record ModelState(
           .forEach(row -> bucket.put(row.getKey().toByteArray(), row.getValue().toByteArray()));
       buckets.add(BoltBucket.of(name, bucket));
     }
+    V2Bucket.of(v2()).ifPresent(buckets::add);
+    buckets.sort(Comparator.comparing(BoltBucket::name));
     var out = new ByteArrayOutputStream();
     BoltImage.layOut(buckets).writeTo((bytes, length) -> out.write(bytes, 0, length));
     out.writeBytes(BackupFile.sha256().digest(out.toByteArray()));
@@ -123,7 +160,8 @@ record ModelState(
               new BackupContents(bolt).compaction().scheduled(),
               new TreeSet<>(),
               new TreeSet<>(),
-              LeasesAndAccounts.of(bolt).authRevision().orElseThrow());
+              LeasesAndAccounts.of(bolt).authRevision().orElseThrow(),
+              V2Summary.of(V2Nodes.of(bolt)).map(V2Summary::index).orElse(0L));
       for (String bucket : bolt.buckets()) {
         try (BoltEntries rows = bolt.entries(bucket)) {
           while (rows.next()) {

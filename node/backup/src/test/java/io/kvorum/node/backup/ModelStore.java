@@ -7,6 +7,7 @@ import io.kvorum.node.backup.catalog.ClusterDirectory;
 import io.kvorum.node.backup.save.EpochHistory;
 import io.kvorum.node.backup.save.LiveStore;
 import io.kvorum.node.proto.archive.ChangesEnd;
+import io.kvorum.node.proto.archive.ChangesRequest;
 import io.kvorum.node.proto.archive.ChangesResponse;
 import io.kvorum.node.proto.archive.ClockSample;
 import io.kvorum.node.proto.etcd.ResponseHeader;
@@ -43,12 +44,16 @@ final class ModelStore implements LiveStore {
   List<Change> history = new ArrayList<>();
   long compactRevision = -1;
   long authRevision = 1;
+  long v2Index;
   long heldFrom;
   int heldTimeline = 1;
   String clusterId = CLUSTER_ID;
 
   boolean isEtcd;
   boolean isCorrupt;
+
+  /// Whether its deltas say nothing of API v2, as those of 0.1.0.
+  boolean hidesV2;
 
   /// How many of the next hashes are from before the compaction, as etcd caches them.
   int cachedHashes;
@@ -69,7 +74,8 @@ final class ModelStore implements LiveStore {
         compactRevision,
         new TreeSet<>(leases),
         new TreeSet<>(users),
-        authRevision);
+        authRevision,
+        v2Index);
   }
 
   /// Writes keys in one revision. The empty value deletes them.
@@ -99,6 +105,7 @@ final class ModelStore implements LiveStore {
     heldTimeline = other.heldTimeline;
     users.addAll(other.users);
     authRevision = other.authRevision;
+    v2Index = other.v2Index;
     isEtcd = other.isEtcd;
     epochs.clear();
     epochs.addAll(other.epochs);
@@ -163,7 +170,9 @@ final class ModelStore implements LiveStore {
   }
 
   @Override
-  public ChangesOutcome changes(long first, long maxBytes, Predicate<ChangesResponse> receiver) {
+  public ChangesOutcome changes(ChangesRequest request, Predicate<ChangesResponse> receiver) {
+    long first = request.getFirstRevision();
+    long maxBytes = request.getMaxBytes();
     atCall.run();
     if (isEtcd) {
       return ChangesOutcome.UNSUPPORTED;
@@ -205,6 +214,12 @@ final class ModelStore implements LiveStore {
             .setLastRevision(last)
             .setCompactRevision(compactRevision)
             .setUnixMillis(clock.millis()));
+    if (request.hasKnownV2Sha256() && !hidesV2) {
+      end.getEndBuilder().setV2Index(v2Index).setV2Sha256(state().v2Sha256());
+      if (!request.getKnownV2Sha256().equals(state().v2Sha256())) {
+        state().v2Nodes().forEach(node -> end.addV2Nodes(ByteString.copyFrom(node)));
+      }
+    }
     messages.add(end.build());
     var _ = messages.stream().allMatch(receiver);
     return ChangesOutcome.SENT;

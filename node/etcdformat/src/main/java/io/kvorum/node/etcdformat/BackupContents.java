@@ -164,6 +164,10 @@ public final class BackupContents {
     return new Compaction(Math.max(scheduled, finished), finished);
   }
 
+  public V2Nodes v2() {
+    return V2Nodes.of(file);
+  }
+
   public List<Lease> leases() {
     var leases = new ArrayList<Lease>();
     try (BoltEntries rows = file.entries(EtcdBuckets.LEASE)) {

@@ -14,6 +14,7 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -26,11 +27,13 @@ import java.util.function.Supplier;
 /// @param changes opens the rows that follow those of `base`
 /// @param known the leases and accounts to write
 /// @param later those of a later moment. They give the TTL of a lease that is newer than `known`.
+/// @param v2 the tree of API v2 to write
 public record ComposedBackup(
     BoltFile base,
     Supplier<BoltEntries> changes,
     LeasesAndAccounts known,
     LeasesAndAccounts later,
+    V2Nodes v2,
     long compactRevision) {
 
   /// Writes the database and its hash.
@@ -39,6 +42,7 @@ public record ComposedBackup(
     BoltTotals totals = measureAndAddLeases(leases);
     var names = new TreeSet<>(base.buckets());
     names.addAll(LeasesAndAccounts.BUCKETS);
+    names.remove(V2Bucket.NAME);
     var buckets = new ArrayList<BoltBucket>();
     for (String name : names) {
       buckets.add(
@@ -52,6 +56,8 @@ public record ComposedBackup(
                     LeasesAndAccounts.BUCKETS.contains(name) ? known.bucket(name) : copy(name));
           });
     }
+    V2Bucket.of(v2).ifPresent(buckets::add);
+    buckets.sort(Comparator.comparing(BoltBucket::name));
     try (var hash = new BackgroundHash()) {
       BoltImage.layOut(buckets)
           .writeTo((bytes, length) -> {

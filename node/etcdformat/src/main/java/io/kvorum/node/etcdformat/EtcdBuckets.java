@@ -15,12 +15,14 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
-/// The buckets of etcd's database, filled from one view of the state. Changes are read when their
-/// bucket is written; everything else is in memory.
+/// The buckets of etcd's database, filled from one view of the state. Changes and the keys of API
+/// v2 are read when their bucket is written; everything else is in memory.
 ///
 /// @param apiVersion the etcd release whose layout this is
 /// @param downgradeTarget the version of a running downgrade, or empty
@@ -44,6 +46,12 @@ public record EtcdBuckets(
 
   /// Returns all buckets, sorted by name.
   public List<BoltBucket> all() {
+    return Stream.concat(ofEtcd().stream(), V2Bucket.of(V2Nodes.of(view.v2())).stream())
+        .sorted(Comparator.comparing(BoltBucket::name))
+        .toList();
+  }
+
+  private List<BoltBucket> ofEtcd() {
     return List.of(
         bucket("alarm", alarms()),
         bucket(AUTH, auth(view)),

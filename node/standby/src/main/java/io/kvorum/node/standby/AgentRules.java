@@ -360,10 +360,18 @@ final class AgentRules {
     return when(
             finding.problem() != Problem.NONE && finding.problem() != Problem.VERIFYING,
             finding.message())
+        .or(() -> v2Obstacle(s))
         .or(() ->
             when(
                 hasOtherAlarm,
                 "the source has another alarm, perhaps of another cut-over; see etcdctl alarm list"));
+  }
+
+  /// It is no problem of the record, because all else is still copied.
+  private static Optional<String> v2Obstacle(AgentState s) {
+    return s.copy == null || Phases.takesWrites(s.record())
+        ? Optional.empty()
+        : s.copy.v2Obstacle.map(why -> "the source: " + why);
   }
 
   /// Whether the source's revision in the record is the one at its fence.
@@ -406,7 +414,7 @@ final class AgentRules {
       return new Finding(s.record().getProblem(), s.record().getMessage());
     }
     return isOpen || (s.copy != null && s.copy.isVerified)
-        ? new Finding(Problem.NONE, "")
+        ? new Finding(Problem.NONE, v2Obstacle(s).orElse(""))
         : new Finding(Problem.VERIFYING, "connecting to the source, and comparing all keys");
   }
 

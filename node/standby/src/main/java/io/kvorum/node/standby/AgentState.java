@@ -7,6 +7,7 @@ import io.kvorum.node.proto.standby.StandbyRecord.Problem;
 import io.kvorum.node.proto.standby.StandbyState;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// What one agent knows. It keeps nothing over a restart. Times are those of [Stores#now].
@@ -107,6 +108,9 @@ final class AgentState {
 
     /// Whether the users have changed while any of them could do that. They are not copied then.
     boolean hasSuspectAccounts;
+
+    /// See [Stores.Source#v2Obstacle], as of the end of the last comparison of all keys.
+    Optional<String> v2Obstacle = Optional.empty();
 
     /// Whether it has reached the last polled revision within a second.
     boolean isClose;

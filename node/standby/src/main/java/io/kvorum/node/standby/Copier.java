@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -77,6 +78,7 @@ final class Copier {
     comparison = new KeyComparison(source, stores.target());
     copy.hasKeys = false;
     copy.isClose = false;
+    copy.v2Obstacle = Optional.empty();
     fenced(0);
   }
 
@@ -131,6 +133,9 @@ final class Copier {
     }
     comparedMillis += Math.min(stores.now() - began, SHARE_MILLIS);
     copy.hasKeys = comparison.isDone();
+    if (copy.hasKeys) {
+      copy.v2Obstacle = source.v2Obstacle();
+    }
     copy.comparedPercent = copy.hasKeys ? 0 : comparison.percent();
     // Leases and users come last, so that few are left for the time of a fence.
     copy.hasLeases &= !copy.hasKeys;

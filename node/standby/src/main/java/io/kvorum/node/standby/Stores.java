@@ -68,6 +68,10 @@ public interface Stores {
 
     AuthVersion authVersion() throws StoreFailure;
 
+    /// Why the source's keys of API v2, which are not copied, forbid a cut-over; empty if it serves
+    /// none.
+    Optional<String> v2Obstacle();
+
     /// Begins to read the users with their passwords. That may take minutes.
     Download downloadAccounts();
 

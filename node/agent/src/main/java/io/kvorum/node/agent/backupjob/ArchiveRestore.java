@@ -55,9 +55,9 @@ final class ArchiveRestore {
           .withDetails(
               """
               SOURCE is the URI that `backup` was given, or one file or object that etcd or Kvorum
-              saved. It restores keys, history, leases, users and roles. For several members, run
-              it for each with the same --revision or --backup. A new --initial-cluster-token gives
-              the cluster a new ID.
+              saved. It restores keys, history, leases, users, roles and the keys of API v2. For
+              several members, run it for each with the same --revision or --backup. A new
+              --initial-cluster-token gives the cluster a new ID.
                 restore s3://backups/demo --data-dir demo.etcd
                 restore /backups --time 2027-03-01T09:30:00Z --data-dir demo.etcd
                 restore old.etcd --from-data-dir --data-dir new.etcd

@@ -1,5 +1,8 @@
 package io.kvorum.node.agent.backupjob;
 
+import io.kvorum.node.agent.v2.V2Keys;
+import io.kvorum.node.backup.ArchiveException;
+import io.kvorum.node.backup.ArchiveException.Reason;
 import io.kvorum.node.backup.catalog.ArchiveListing;
 import io.kvorum.node.backup.catalog.ArchiveSummary;
 import io.kvorum.node.backup.catalog.ArchiveWriter;
@@ -18,7 +21,6 @@ import io.kvorum.node.client.compat.GoText;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.function.Function;
 
 /// `backup` and `backup verify`, and the list of all commands on archives.
 public final class BackupCommands {
@@ -76,13 +78,18 @@ public final class BackupCommands {
           CatalogCommands.RELEASE,
           ArchiveRestore.RESTORE);
 
+  /// One of the [Archiver]'s runs.
+  private interface Step {
+    BackupOutcome run(Archiver archiver, BackupRequest request);
+  }
+
   private BackupCommands() {}
 
   private static ArchiveReport backup(ArchiveRun run) throws IOException {
     boolean delta = run.flags().values().on("delta");
     BackupRequest request = run.flags().request(delta ? DELTA_HOLD_BYTES : 0);
-    return save(
-        run, archiver -> delta ? archiver.saveChanges(request) : archiver.saveFull(request));
+    Step step = delta ? Archiver::saveChanges : Archiver::saveFull;
+    return save(run, request, step, step);
   }
 
   private static ArchiveReport verify(ArchiveRun run) throws IOException {
@@ -95,23 +102,43 @@ public final class BackupCommands {
     }
     return save(
         run,
-        archiver -> {
-          String found = archiver.store().origin().clusterID();
-          if (!clusterId.isEmpty() && !clusterId.equals(found)) {
-            throw ArchiveFlags.invalid(
-                "the store is cluster %s, not %s; use --offline to check another cluster's backups"
-                    .formatted(found, clusterId));
-          }
-          return archiver.verify(request, new OfflineWork(run));
-        });
+        request,
+        onlyOf(clusterId, (archiver, settings) -> archiver.verify(settings, new OfflineWork(run))),
+        onlyOf(clusterId, Archiver::saveChanges));
   }
 
-  private static ArchiveReport save(ArchiveRun run, Function<Archiver, BackupOutcome> work)
+  private static Step onlyOf(String clusterId, Step step) {
+    return (archiver, request) -> {
+      String found = archiver.store().origin().clusterID();
+      if (!clusterId.isEmpty() && !clusterId.equals(found)) {
+        throw ArchiveFlags.invalid(
+            "the store is cluster %s, not %s; use --offline to check another cluster's backups"
+                .formatted(found, clusterId));
+      }
+      return step.run(archiver, request);
+    };
+  }
+
+  /// @param partial saves all else if the member holds back keys of API v2. The run then fails, and
+  ///   deletes no earlier backup, because that may have them.
+  private static ArchiveReport save(ArchiveRun run, BackupRequest request, Step whole, Step partial)
       throws IOException {
     try (Destination destination = run.flags().open(run.uri());
         RemoteMember store = FollowerChoice.choose(run)) {
+      V2Keys unsaved = store.unsavedV2Keys(run.invocation().settings().tls());
       run.progress("listing " + destination.uri(""));
-      return report(work.apply(archiver(run, destination, store)));
+      Archiver archiver = archiver(run, destination, store);
+      if (unsaved instanceof V2Keys.Some) {
+        throw new ArchiveException(
+            Reason.REQUEST_REJECTED,
+            "%s is incomplete: %s"
+                .formatted(
+                    partial.run(archiver, request.keepingAll()).uri(),
+                    unsaved.missingInBackup().orElseThrow()));
+      }
+      ArchiveReport report = report(whole.run(archiver, request));
+      report.warn(unsaved.missingInBackup().stream().toList());
+      return report;
     }
   }
 
@@ -171,6 +198,11 @@ public final class BackupCommands {
           "Revision %d was restored in %s s, and has the store's hash %d."
               .formatted(
                   verification.revision(), verification.restoreSeconds(), verification.hash()));
+      if (backup.contents().v2() != null) {
+        report.say(
+            "It has the store's keys of API v2 at index %d."
+                .formatted(backup.contents().v2().index()));
+      }
     }
     report.say(
         "Saved %s revision %d (%s) at %s"

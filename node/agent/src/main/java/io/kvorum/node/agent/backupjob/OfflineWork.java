@@ -16,6 +16,7 @@ import io.kvorum.node.datadir.offline.OperatorAccounts;
 import io.kvorum.node.datadir.offline.Restore;
 import io.kvorum.node.datadir.offline.RestoreRequest;
 import io.kvorum.node.datadir.offline.RestoreRequest.Origin;
+import io.kvorum.node.etcdformat.V2Summary;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,6 +54,12 @@ record OfflineWork(ArchiveRun run) implements Replayer {
     run.progress("hashing the restored data");
     MemberSummary.Contents contents = read(data, true, Inspection::inspect).contents();
     return new LiveStore.KvHash(contents.hash().orElseThrow(), contents.compactRevision());
+  }
+
+  @Override
+  public String v2Sha256(Path data) {
+    run.progress("hashing the restored keys of API v2");
+    return read(data, false, Inspection::summarizeV2).map(V2Summary::sha256).orElse("");
   }
 
   @Override

@@ -5,6 +5,8 @@ import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.node.agent.download.SnapshotDownload;
+import io.kvorum.node.agent.v2.V2Keys;
+import io.kvorum.node.agent.v2.V2Probe;
 import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.backup.ArchiveException.Reason;
 import io.kvorum.node.backup.ProgressStream;
@@ -15,6 +17,7 @@ import io.kvorum.node.backup.save.LiveStore;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.RpcErrors;
 import io.kvorum.node.client.cluster.Client;
+import io.kvorum.node.client.cluster.ClientConfig;
 import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.proto.archive.ArchiveGrpc;
 import io.kvorum.node.proto.archive.ChangesRequest;
@@ -90,6 +93,10 @@ record RemoteMember(
     }
   }
 
+  V2Keys unsavedV2Keys(ClientConfig.Tls tls) {
+    return new V2Probe(client.stream(), client.endpoint(), tls, timeout).unsaved();
+  }
+
   @Override
   public void saveSnapshot(Path file) {
     var _ = revision();
@@ -115,13 +122,11 @@ record RemoteMember(
   }
 
   @Override
-  public ChangesOutcome changes(
-      long firstRevision, long maxBytes, Predicate<ChangesResponse> receiver) {
+  public ChangesOutcome changes(ChangesRequest request, Predicate<ChangesResponse> receiver) {
     var _ = revision();
-    var request = ChangesRequest.newBuilder().setFirstRevision(firstRevision).setMaxBytes(maxBytes);
     // Closing the context cancels a stream that the receiver has left.
     try (Context.CancellableContext context = Context.current().withCancellation()) {
-      context.run(() -> receive(request.build(), receiver));
+      context.run(() -> receive(request, receiver));
       return ChangesOutcome.SENT;
     } catch (StatusRuntimeException e) {
       if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {

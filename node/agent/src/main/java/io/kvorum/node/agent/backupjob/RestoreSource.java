@@ -3,6 +3,7 @@ package io.kvorum.node.agent.backupjob;
 import com.google.common.io.ByteStreams;
 import io.kvorum.node.agent.migration.ImportSource;
 import io.kvorum.node.agent.offline.OfflineFlags;
+import io.kvorum.node.agent.v2.EtcdV2Files;
 import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.backup.ArchiveException.Reason;
 import io.kvorum.node.backup.ProgressStream;
@@ -430,6 +431,12 @@ sealed interface RestoreSource extends AutoCloseable {
     /// etcd's database does not tell its cluster's ID.
     private Survivor copyOfEtcd(Path file, String clusterId) {
       try {
+        if (EtcdV2Files.hasKeys(directory, Instant.now())) {
+          throw ArchiveFlags.invalid(
+              ("%s has keys of API v2, which are not in etcd's database; start etcd on it and move"
+                      + " them out, or give them up with `ctl snapshot restore %s --skip-hash-check`")
+                  .formatted(directory, directory.resolve(ETCD_DATABASE)));
+        }
         BackupFile.addHash(Files.copy(directory.resolve(ETCD_DATABASE), file));
         String modified = Files.getLastModifiedTime(directory.resolve(ETCD_DATABASE)).toString();
         return new Survivor(

@@ -59,6 +59,7 @@ public final class ImportSource {
   private final Invocation invocation;
   private final boolean hasTls;
   private ClientChannels channels;
+  private ClientConfig.Tls tls;
   private Login login;
 
   /// Only those that were reached from here, by member ID.
@@ -86,6 +87,7 @@ public final class ImportSource {
     ClientConfig settings = readSettings();
     hasTls = settings.tls().wanted() || given.getFirst().secure();
     channels = new ClientChannels(settings);
+    tls = settings.tls();
     login = invocation.login(settings);
   }
 
@@ -102,6 +104,7 @@ public final class ImportSource {
       ClientConfig settings = readSettings();
       ClientChannels old = channels;
       channels = new ClientChannels(settings);
+      tls = settings.tls();
       old.shutDown();
       if (!settings.credentials().password().isEmpty()) {
         login = new Login(settings.credentials().user(), settings.credentials().password());
@@ -111,7 +114,8 @@ public final class ImportSource {
     }
   }
 
-  /// Saves the first copy. It rejects a source that is empty, fenced or too large.
+  /// Saves the first copy. It rejects a source that is empty, fenced or too large, or that serves
+  /// keys of API v2.
   ///
   /// @param maxBytes 0 for no limit
   /// @return the source's cluster ID
@@ -120,6 +124,8 @@ public final class ImportSource {
     try (SourceConnection source = connect(() -> TIMEOUT, file.resolveSibling(""), 0)) {
       SourceStatus facts = source.facts();
       requireOneCluster(facts.getClusterId());
+      Optional<String> v2 = source.v2Obstacle();
+      require(v2.isEmpty(), v2.orElse(""));
       long bytes = source.status().getDbSizeInUse();
       require(
           facts.getRevision() > 1,
@@ -181,7 +187,7 @@ public final class ImportSource {
     var attempts = new ExecutorCompletionService<SourceConnection>(Thread::startVirtualThread);
     clients(clusterId)
         .forEach(client -> {
-          var connection = new SourceConnection(client, timeout, work);
+          var connection = new SourceConnection(client, timeout, work, tls);
           unused.add(connection);
           var _ = attempts.submit(connection::open);
         });

@@ -1,5 +1,6 @@
 package io.kvorum.node.agent.migration;
 
+import io.kvorum.node.agent.v2.V2Probe;
 import io.kvorum.node.cli.command.Invocation;
 import io.kvorum.node.cli.command.SecondClusterFlags;
 import io.kvorum.node.cli.command.Subcommand;
@@ -8,6 +9,7 @@ import io.kvorum.node.cli.flags.FlagValues;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.cli.terminal.ShutdownSignals;
 import io.kvorum.node.client.cluster.Client;
+import io.kvorum.node.client.cluster.ClientConfig;
 import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.client.identity.FollowedCluster;
@@ -37,6 +39,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -272,6 +275,9 @@ public final class MigrateCommands {
       if (record.getProblem() != Problem.NONE) {
         throw ClientFailure.error(record.getProblem() + ": " + record.getMessage());
       }
+      if (!Phases.takesWrites(record) && !record.getMessage().isEmpty()) {
+        invocation.printError("Warning: " + record.getMessage());
+      }
       long ageMillis = System.currentTimeMillis() - record.getCompleteUnixMillis();
       if (!Phases.takesWrites(record) && ageMillis > CoordinatorRules.MAX_SILENCE.toMillis()) {
         throw ClientFailure.error("the standby may be far behind; check that migrate follow runs");
@@ -290,6 +296,17 @@ public final class MigrateCommands {
           .anyMatch(id -> Phases.isFence(id) && id != Phases.fence(0))) {
         throw ClientFailure.error(
             "a cut-over has fenced this cluster already, so its data may be outdated; use its successor");
+      }
+      ClientConfig settings = invocation.settings();
+      Optional<String> v2 =
+          new V2Probe(client.stream(), client.endpoint(), settings.tls(), settings.commandTimeout())
+              .served()
+              .obstacle(
+                  "the cluster",
+                  "which etcd does not restore from a snapshot",
+                  "move them out and delete them here");
+      if (v2.isPresent()) {
+        throw ClientFailure.error(v2.orElseThrow());
       }
       var _ =
           client.read(

@@ -7,10 +7,12 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.node.agent.download.SnapshotDownload;
+import io.kvorum.node.agent.v2.V2Probe;
 import io.kvorum.node.client.CallFailure;
 import io.kvorum.node.client.EndpointClient;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.Login;
+import io.kvorum.node.client.cluster.ClientConfig;
 import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.identity.Identity;
 import io.kvorum.node.client.identity.WrongAddressee;
@@ -90,13 +92,16 @@ final class SourceConnection implements Stores.Source {
   private final EndpointClient client;
   private final Supplier<Duration> timeout;
   private final Path work;
+  private final ClientConfig.Tls tls;
   private StatusResponse status = StatusResponse.getDefaultInstance();
   private boolean isStranger;
   private Consumer<List<Member>> votersListener = _ -> {};
   private ToLongFunction<List<Member>> largestDatabase = _ -> 0;
   private volatile @Nullable WatchSpool spool;
 
-  SourceConnection(EndpointClient client, Supplier<Duration> timeout, Path work) {
+  SourceConnection(
+      EndpointClient client, Supplier<Duration> timeout, Path work, ClientConfig.Tls tls) {
+    this.tls = tls;
     this.client = client;
     this.timeout = timeout;
     this.work = work;
@@ -381,6 +386,16 @@ final class SourceConnection implements Stores.Source {
       }
       return e.type() == ErrorType.LOGIN_FAILED;
     }
+  }
+
+  @Override
+  public Optional<String> v2Obstacle() {
+    return new V2Probe(client.stream(), client.endpoint(), tls, timeout.get())
+        .served()
+        .obstacle(
+            "the cluster",
+            "which a standby does not follow",
+            "move them out and delete them there");
   }
 
   /// Only a snapshot has the passwords.

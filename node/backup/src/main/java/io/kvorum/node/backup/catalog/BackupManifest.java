@@ -69,6 +69,8 @@ public record BackupManifest(
   /// @param stateSha256 the hash of the leases and accounts
   /// @param authRevision starts at 1, and rises with each change of a user or role
   /// @param lastChanges marks of the last few changes, by which most forks of etcd are found
+  /// @param v2 the tree of API v2 at `stateRevision`. Null if it was never written to, or if the
+  ///   member or the program that saved the backup could not tell.
   public record Contents(
       long afterRevision,
       long revision,
@@ -77,13 +79,24 @@ public record BackupManifest(
       String stateSha256,
       long authRevision,
       String accountsSha256,
-      List<String> lastChanges) {
+      List<String> lastChanges,
+      @Nullable V2Tree v2) {
+
+    /// The hash of the tree of API v2; empty if it has none.
+    public String v2Sha256() {
+      return v2 == null ? "" : v2.sha256();
+    }
 
     /// Whether the leases and accounts are those of `revision`.
     public boolean hasOwnState() {
       return stateRevision == revision;
     }
   }
+
+  /// A tree of API v2, as in `V2Summary`.
+  ///
+  /// @param savedBytes 0 if a delta leaves the tree out, because the backups before it have it
+  public record V2Tree(long index, String sha256, long savedBytes) {}
 
   /// The store that a backup comes from. Unknown texts are empty, and an unknown level is 0.
   ///

@@ -1,8 +1,10 @@
 package io.kvorum.node.backup.delta;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.etcdformat.KeyBucket;
 import io.kvorum.node.etcdformat.LeasesAndAccounts;
+import io.kvorum.node.etcdformat.V2Nodes;
 import io.kvorum.node.proto.archive.BackupRow;
 import io.kvorum.node.proto.archive.ChangesResponse;
 import io.kvorum.node.proto.archive.ClockSample;
@@ -11,6 +13,8 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.zip.GZIPInputStream;
@@ -40,6 +44,32 @@ public final class DeltaReader implements AutoCloseable {
                 .filter(row -> !row.getBucket().equals(KeyBucket.NAME))
                 .forEach(rows::add));
     return new LeasesAndAccounts(rows);
+  }
+
+  /// The tree of API v2. It has no nodes if the delta has left it out.
+  public static V2Nodes v2(Path file) {
+    return () ->
+        new V2Nodes.Cursor() {
+          private final DeltaReader reader = new DeltaReader(file);
+          private Iterator<ByteString> nodes = Collections.emptyIterator();
+
+          @Override
+          public byte @Nullable [] next() {
+            while (!nodes.hasNext()) {
+              ChangesResponse message = reader.next();
+              if (message == null) {
+                return null;
+              }
+              nodes = message.getV2NodesList().iterator();
+            }
+            return nodes.next().toByteArray();
+          }
+
+          @Override
+          public void close() {
+            reader.close();
+          }
+        };
   }
 
   public static List<ClockSample> clock(Path file) {

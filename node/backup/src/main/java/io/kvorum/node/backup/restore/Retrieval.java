@@ -13,6 +13,7 @@ import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.ComposedBackup;
 import io.kvorum.node.etcdformat.LeasesAndAccounts;
 import io.kvorum.node.etcdformat.SyncingOutput;
+import io.kvorum.node.etcdformat.V2Nodes;
 import io.kvorum.node.etcdformat.bolt.BoltFile;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -35,7 +36,9 @@ public final class Retrieval {
   private final List<String> warnings = new ArrayList<>();
 
   /// A file in the work directory, and the backups that it was made of.
-  public record Retrieved(Path file, BackupChain.Route route) {}
+  ///
+  /// @param v2Sha256 the hash that the store's tree of API v2 had at that point, or empty
+  public record Retrieved(Path file, BackupChain.Route route, String v2Sha256) {}
 
   /// Prepares to read from a catalog that has a backup.
   public Retrieval(Catalog catalog, WorkDirectory work, Consumer<String> progress) {
@@ -154,7 +157,7 @@ public final class Retrieval {
       throw ArchiveException.of(file, new IOException(e.getMessage(), e));
     }
     downloads.clear();
-    return new Retrieved(file, route);
+    return new Retrieved(file, route, stateOf(route, target).contents().v2Sha256());
   }
 
   private BackupChain.Route fetch(ChainTarget target) {
@@ -178,6 +181,7 @@ public final class Retrieval {
             .formatted(target.revision(), route.deltas().size()));
     List<Path> deltas = route.deltas().stream().map(this::file).toList();
     BackupManifest state = stateOf(route, target);
+    BackupName withV2 = v2Of(route, state);
     try (BackupFile full = BackupFile.open(file(route.base()));
         OutputStream out = SyncingOutput.to(file)) {
       BoltFile base = BoltFile.open(full);
@@ -188,6 +192,7 @@ public final class Retrieval {
                   ? LeasesAndAccounts.of(base)
                   : DeltaReader.leasesAndAccounts(file(state.backup())),
               DeltaReader.leasesAndAccounts(deltas.getLast()),
+              withV2.isFull() ? V2Nodes.of(base) : DeltaReader.v2(file(withV2)),
               state.contents().compactRevision())
           .writeTo(out);
     }
@@ -202,6 +207,27 @@ public final class Retrieval {
         .filter(manifest -> manifest.contents().stateRevision() <= target.revision())
         .findFirst()
         .orElseThrow();
+  }
+
+  /// The last backup up to `state` that holds a tree of API v2, or else the full backup.
+  private BackupName v2Of(BackupChain.Route route, BackupManifest state) {
+    BackupManifest holder =
+        route.all().reversed().stream()
+            .dropWhile(name -> !name.equals(state.backup()))
+            .map(name -> catalog.manifest(name).orElseThrow())
+            .filter(manifest -> manifest.backup().isFull() || holdsV2(manifest.contents()))
+            .findFirst()
+            .orElseThrow();
+    if (!holder.contents().v2Sha256().equals(state.contents().v2Sha256())) {
+      warnings.add(
+          "the keys of API v2 at %s are in no backup that leads there, so they are those of %s"
+              .formatted(state.name(), holder.name()));
+    }
+    return holder.backup();
+  }
+
+  private static boolean holdsV2(BackupManifest.Contents contents) {
+    return contents.v2() != null && contents.v2().savedBytes() > 0;
   }
 
   private Path file(BackupName name) {

@@ -19,4 +19,10 @@ public record BackupRequest(
 
   /// Small enough to upload in seconds, and large enough that a busy day makes few.
   public static final long DELTA_BYTES = 16 << 20;
+
+  /// The same request without retention.
+  public BackupRequest keepingAll() {
+    return new BackupRequest(
+        labels, writer, takeOver, holdBytes, deltaBytes, RetentionPolicy.KEEP_ALL);
+  }
 }

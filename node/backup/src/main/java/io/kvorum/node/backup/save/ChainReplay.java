@@ -82,7 +82,21 @@ public final class ChainReplay {
               Reason.DAMAGED, "the backups up to %s do not restore: %s".formatted(uri, e.text())));
     }
     double seconds = Duration.ofNanos(System.nanoTime() - beganNanos).toMillis() / 1_000.0;
+    if (!hasV2Of(retrieved, directory)) {
+      throw end(
+          backup,
+          new ArchiveException(
+              Reason.HASH_MISMATCH,
+              "the backups up to %s do not restore the keys of API v2 that the member had"
+                  .formatted(catalog.directory().uri(backup.dataObject()))));
+    }
     return new Replayed(retrieved, directory, replayer.hash(directory), seconds);
+  }
+
+  /// Whether a data directory has the tree of API v2 that the member had at a restored point.
+  boolean hasV2Of(Retrieval.Retrieved retrieved, Path dataDirectory) {
+    return retrieved.v2Sha256().isEmpty()
+        || retrieved.v2Sha256().equals(replayer.v2Sha256(dataDirectory));
   }
 
   Retrieval.Retrieved retrieve(BackupName backup) {

@@ -25,7 +25,8 @@ import java.util.OptionalLong;
 ///
 /// The store is asked for its hash first, right after the chain has caught up. The answer names the
 /// store's compact revision, and the replay compacts there too. So a later compaction cannot
-/// disturb the proof, however long the replay takes.
+/// disturb the proof, however long the replay takes. The tree of API v2 has no history, so it is
+/// compared with the hash that it had in the store when the chain caught up.
 record ChainVerifier(ChainWriter writer, Replayer replayer) {
 
   /// A compaction that overtakes the chain in the moment before the hash costs one attempt.
@@ -92,6 +93,12 @@ record ChainVerifier(ChainWriter writer, Replayer replayer) {
     if (!replayed.retrieved().route().deltas().isEmpty()) {
       WorkDirectory.remove(file);
       saveAndProve(replayed.dataDirectory(), file, live);
+      if (!replay.hasV2Of(replayed.retrieved(), replayed.dataDirectory())) {
+        throw new ArchiveException(
+            Reason.INTERNAL,
+            "the full backup made of the backups has other keys of API v2, and was not uploaded;"
+                + " check the disk of --work-dir");
+      }
     }
     WorkDirectory.remove(replayed.dataDirectory());
     writer.archiver().progress().accept("checking the new full backup");

@@ -7,6 +7,7 @@ import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.backup.catalog.BackupName;
 import io.kvorum.node.backup.catalog.Catalog;
 import io.kvorum.node.backup.destination.DestinationException;
+import io.kvorum.node.proto.archive.ChangesRequest;
 import java.io.Serial;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -88,7 +89,9 @@ record ChainWriter(
       // The next delta will start at the full backup, so only this run can tell of the gap.
       boolean isLost =
           request.holdBytes() > 0
-              && archiver.store().changes(before.newest().backup().revision() + 1, 1, _ -> false)
+              && archiver
+                      .store()
+                      .changes(firstChangeAfter(before.newest().backup().revision()), _ -> false)
                   == LiveStore.ChangesOutcome.COMPACTED;
       String gap = isLost ? compacted(before.newest()) : "";
       return new Saved(full.backup(), true, full.holdFrom(), gap, List.of());
@@ -171,8 +174,7 @@ record ChainWriter(
         archiver
             .store()
             .changes(
-                revision + 1,
-                1,
+                firstChangeAfter(revision),
                 message -> {
                   if (message.hasEnd()) {
                     told.add(Instant.ofEpochMilli(message.getEnd().getUnixMillis()));
@@ -180,6 +182,10 @@ record ChainWriter(
                   return true;
                 });
     return told.isEmpty() ? archiver.clock().instant() : told.getFirst();
+  }
+
+  private static ChangesRequest firstChangeAfter(long revision) {
+    return ChangesRequest.newBuilder().setFirstRevision(revision + 1).setMaxBytes(1).build();
   }
 
   /// Saves deltas if the epochs prove that the store continues the chain. Otherwise a full backup
@@ -213,7 +219,7 @@ record ChainWriter(
       Path file = archiver.work().newPath("delta.gz");
       DeltaReceiver.Received delta =
           new DeltaReceiver(last.contents())
-              .receive(archiver.store(), request.deltaBytes(), file)
+              .receive(archiver.store(), request.deltaBytes(), knownV2(last), file)
               .orElse(null);
       if (delta == null) {
         return new Extension.Rejected(compacted(newest));
@@ -238,11 +244,28 @@ record ChainWriter(
     return new Extension.Done(last, true);
   }
 
+  /// The hash of the tree of API v2 that the next delta may leave out, or empty. A restore reaches
+  /// that delta from the last full backup, or from an older one through its predecessor. So both
+  /// must have the tree.
+  private String knownV2(BackupManifest predecessor) {
+    String hash = predecessor.contents().v2Sha256();
+    boolean isInFull =
+        !hash.isEmpty()
+            && catalog
+                .chain(predecessor.backup().chain())
+                .last(BackupName::isFull)
+                .flatMap(catalog::manifest)
+                .filter(full -> full.contents().v2Sha256().equals(hash))
+                .isPresent();
+    return isInFull ? hash : "";
+  }
+
   private static boolean changesNothing(
       BackupManifest.Contents delta, BackupManifest.Contents newest) {
     return delta.afterRevision() == delta.revision()
         && newest.hasOwnState()
         && delta.stateSha256().equals(newest.stateSha256())
+        && (delta.v2() == null || delta.v2Sha256().equals(newest.v2Sha256()))
         && delta.compactRevision() <= Math.max(0, newest.compactRevision());
   }
 

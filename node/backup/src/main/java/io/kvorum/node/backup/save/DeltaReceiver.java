@@ -1,11 +1,13 @@
 package io.kvorum.node.backup.save;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.backup.delta.DeltaWriter;
 import io.kvorum.node.etcdformat.KeyBucket;
 import io.kvorum.node.etcdformat.LeasesAndAccounts;
 import io.kvorum.node.proto.archive.BackupRow;
 import io.kvorum.node.proto.archive.ChangesEnd;
+import io.kvorum.node.proto.archive.ChangesRequest;
 import io.kvorum.node.proto.archive.ChangesResponse;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -22,6 +24,7 @@ final class DeltaReceiver {
   private final List<BackupRow> state = new ArrayList<>();
   private long revision;
   private long storeRevision;
+  private long v2Bytes;
   private boolean skipped;
   private @Nullable ChangesEnd end;
 
@@ -35,12 +38,17 @@ final class DeltaReceiver {
   }
 
   /// Receives one delta. Empty if the store does not have all revisions of it.
-  Optional<Received> receive(LiveStore store, long maxBytes, Path file) {
+  ///
+  /// @param knownV2 the hash of a tree of API v2 that the delta need not have, or empty
+  Optional<Received> receive(LiveStore store, long maxBytes, String knownV2, Path file) {
     try (var writer = new DeltaWriter(file)) {
       var _ =
           store.changes(
-              before.revision() + 1,
-              maxBytes,
+              ChangesRequest.newBuilder()
+                  .setFirstRevision(before.revision() + 1)
+                  .setMaxBytes(maxBytes)
+                  .setKnownV2Sha256(knownV2)
+                  .build(),
               message -> {
                 writer.write(message);
                 add(message);
@@ -60,7 +68,10 @@ final class DeltaReceiver {
             rows.sha256(),
             rows.authRevision().orElse(1L),
             rows.accountsSha256(),
-            last.marks());
+            last.marks(),
+            end.getV2Sha256().isEmpty()
+                ? null
+                : new BackupManifest.V2Tree(end.getV2Index(), end.getV2Sha256(), v2Bytes));
     return Optional.of(new Received(contents, Instant.ofEpochMilli(end.getUnixMillis())));
   }
 
@@ -79,6 +90,7 @@ final class DeltaReceiver {
         state.add(row);
       }
     }
+    v2Bytes += message.getV2NodesList().stream().mapToLong(ByteString::size).sum();
     if (message.hasEnd()) {
       end = message.getEnd();
     }

@@ -8,6 +8,7 @@ import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.DamagedBackupException;
 import io.kvorum.node.etcdformat.KeyBucket;
 import io.kvorum.node.etcdformat.LeasesAndAccounts;
+import io.kvorum.node.etcdformat.V2Summary;
 import io.kvorum.node.etcdformat.bolt.BoltEntries;
 import io.kvorum.node.etcdformat.bolt.BoltFile;
 import io.kvorum.node.etcdformat.bolt.DamagedBoltException;
@@ -52,7 +53,9 @@ record FullFile(BackupManifest.Contents contents, Lineage.Relation lineage) {
       }
     }
     LeasesAndAccounts state = LeasesAndAccounts.of(file);
+    Optional<V2Summary> v2 = V2Summary.of(contents.v2());
     if (lineage.isPresent()) {
+      v2.ifPresent(lineage.orElseThrow()::compareV2);
       lineage.orElseThrow().reaches(revision);
       lineage.orElseThrow().compareAccounts(state);
     }
@@ -65,7 +68,9 @@ record FullFile(BackupManifest.Contents contents, Lineage.Relation lineage) {
             state.sha256(),
             state.authRevision().orElse(1L),
             state.accountsSha256(),
-            last.marks()),
+            last.marks(),
+            v2.map(tree -> new BackupManifest.V2Tree(tree.index(), tree.sha256(), tree.sizeBytes()))
+                .orElse(null)),
         lineage.map(each -> each.relation(compactRevision + 1)).orElse(Lineage.Relation.UNKNOWN));
   }
 }

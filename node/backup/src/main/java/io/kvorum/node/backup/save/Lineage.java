@@ -3,6 +3,7 @@ package io.kvorum.node.backup.save;
 import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.etcdformat.KeyBucket;
 import io.kvorum.node.etcdformat.LeasesAndAccounts;
+import io.kvorum.node.etcdformat.V2Summary;
 import java.util.HashSet;
 import java.util.Set;
 
@@ -46,6 +47,13 @@ final class Lineage {
         authRevision < backup.authRevision()
             || (authRevision == backup.authRevision()
                 && !state.accountsSha256().equals(backup.accountsSha256()));
+  }
+
+  /// Old volumes may lack only changes of API v2.
+  void compareV2(V2Summary tree) {
+    BackupManifest.V2Tree saved = backup.v2();
+    differs |=
+        saved != null && tree.index() <= saved.index() && !tree.sha256().equals(saved.sha256());
   }
 
   /// Notes the history's newest revision.

@@ -2,6 +2,7 @@ package io.kvorum.node.backup.save;
 
 import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.backup.catalog.ClusterDirectory;
+import io.kvorum.node.proto.archive.ChangesRequest;
 import io.kvorum.node.proto.archive.ChangesResponse;
 import java.nio.file.Path;
 import java.util.Map;
@@ -41,7 +42,7 @@ public interface LiveStore {
   void hashSnapshots();
 
   /// Passes the answers of `Archive.Changes` to the receiver for as long as it returns true.
-  ChangesOutcome changes(long firstRevision, long maxBytes, Predicate<ChangesResponse> receiver);
+  ChangesOutcome changes(ChangesRequest request, Predicate<ChangesResponse> receiver);
 
   /// Hashes the history up to a revision. Empty if the revision is compacted.
   Optional<KvHash> hash(long revision);

@@ -13,6 +13,9 @@ public interface Replayer {
   /// The HashKV of a data directory at its revision.
   LiveStore.KvHash hash(Path dataDirectory);
 
+  /// The hash of a data directory's tree of API v2, as in `V2Summary`; empty if it has none.
+  String v2Sha256(Path dataDirectory);
+
   /// Writes a backup of a data directory.
   void save(Path dataDirectory, Path backup);
 }

@@ -1,17 +1,21 @@
 package io.kvorum.node.ctl.snapshot;
 
 import io.kvorum.node.agent.download.SnapshotDownload;
+import io.kvorum.node.agent.v2.V2Keys;
+import io.kvorum.node.agent.v2.V2Probe;
 import io.kvorum.node.cli.command.Invocation;
 import io.kvorum.node.cli.command.Subcommand;
 import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.cli.format.Printout;
 import io.kvorum.node.client.cluster.Client;
+import io.kvorum.node.client.cluster.ClientConfig;
 import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.etcdformat.BackupContents;
 import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.BackupHash;
 import io.kvorum.node.etcdformat.DamagedBackupException;
+import io.kvorum.node.etcdformat.V2Bucket;
 import io.kvorum.node.etcdformat.bolt.BoltFile;
 import io.kvorum.node.etcdformat.bolt.DamagedBoltException;
 import java.io.IOException;
@@ -70,10 +74,32 @@ public final class SnapshotCommands {
             bounded ? invocation.settings().commandTimeout().toNanos() : 0,
             _ -> {},
             _ -> {});
+    V2Keys unsaved = unsavedV2Keys(invocation, client, Path.of(file));
+    String missing = unsaved.missingInBackup().orElse("");
+    if (unsaved instanceof V2Keys.Some) {
+      throw ClientFailure.error("%s is incomplete: %s".formatted(file, missing));
+    }
+    if (!missing.isEmpty()) {
+      invocation.printError("Warning: " + missing);
+    }
     invocation.println("Snapshot saved at " + file);
     if (!version.isEmpty()) {
       invocation.println("Server version " + version);
     }
+  }
+
+  /// A member that has no quorum saves a snapshot, but does not tell that it saves API v2.
+  private static V2Keys unsavedV2Keys(Invocation invocation, Client client, Path saved)
+      throws IOException {
+    try (BackupFile file = BackupFile.open(saved)) {
+      if (BoltFile.open(file).buckets().contains(V2Bucket.NAME)) {
+        return new V2Keys.None();
+      }
+    }
+    ClientConfig settings = invocation.settings();
+    return new V2Probe(
+            client.stream(), client.endpoint(), settings.tls(), settings.commandTimeout())
+        .unsaved();
   }
 
   private static void status(Invocation invocation) throws ClientFailure, IOException {

@@ -10,12 +10,15 @@ import io.kvorum.node.core.replica.MemberRecord;
 import io.kvorum.node.datadir.ReadOnlyDirectory;
 import io.kvorum.node.datadir.StateHolder;
 import io.kvorum.node.datadir.offline.OfflineFailure.Reason;
+import io.kvorum.node.etcdformat.V2Nodes;
+import io.kvorum.node.etcdformat.V2Summary;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /// Reads a member's data directory as a [ReplayedMember], and checks it for damage. It changes
@@ -86,6 +89,14 @@ public final class Inspection {
                   member.view().archive().epochs(),
                   SavedBackup.write(member.view(), file, progress)));
     }
+  }
+
+  /// Sums up the tree of API v2 of a member that does not run. Empty if it was never written to.
+  public Optional<V2Summary> summarizeV2() {
+    return ReplayedMember.read(
+        new ReplayedMember.Source(directory, false, work),
+        progress,
+        member -> V2Summary.of(V2Nodes.of(member.view().v2())));
   }
 
   private MemberSummary describe(ReplayedMember member) {

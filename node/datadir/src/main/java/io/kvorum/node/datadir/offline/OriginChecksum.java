@@ -25,6 +25,10 @@ final class OriginChecksum {
     add(kv.value());
   }
 
+  void addV2(byte[] savedNode) {
+    add(Bytes.wrap(savedNode));
+  }
+
   void add(Lease lease) {
     add(lease.id(), lease.ttlSeconds(), lease.remainingSeconds());
     add(lease.tenant());

@@ -8,12 +8,14 @@ import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.model.Standby;
+import io.kvorum.node.core.kv.model.V2Node;
 import io.kvorum.node.core.kv.read.HistoryWalk;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StandbyRows;
+import io.kvorum.node.core.kv.v2.V2Import;
 import io.kvorum.node.core.log.LogIdentity;
 import io.kvorum.node.core.log.LogOptions;
 import io.kvorum.node.datadir.InitialState;
@@ -25,6 +27,7 @@ import io.kvorum.node.datadir.offline.OfflineFailure.Reason;
 import io.kvorum.node.etcdformat.BackupContents;
 import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.DamagedBackupException;
+import io.kvorum.node.etcdformat.V2Nodes;
 import io.kvorum.node.etcdformat.bolt.BoltFile;
 import io.kvorum.node.etcdformat.bolt.DamagedBoltException;
 import io.kvorum.node.net.json.JsonTrees;
@@ -42,8 +45,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /// Restores a backup into the data directory of a member of a new cluster. Keys, history, leases,
-/// users and roles are kept. Members, ids and the log are new. Alarms are dropped, because they
-/// refer to the old members. A [Migration] is kept.
+/// users, roles and the keys of API v2 are kept. Members, ids and the log are new. Alarms are
+/// dropped, because they refer to the old members. A [Migration] is kept.
 ///
 /// [RestoreTarget] keeps a member from starting on an interrupted restore.
 public final class Restore {
@@ -185,6 +188,7 @@ public final class Restore {
           filling.add(checked(change));
           checksum.add(change);
         });
+    addV2(file.v2(), filling.importV2());
     BackupContents.Compaction found = file.compaction();
     List<Lease> leases = leases(file.leases(), filling.attachedLeases());
     boolean isStandby = migration.standby().closed();
@@ -215,6 +219,19 @@ public final class Restore {
     filling.finish(leases, bumped, compactRevision);
     migration.write(store);
     return result;
+  }
+
+  private void addV2(V2Nodes nodes, V2Import tree) {
+    nodes.forEach(saved -> {
+      V2Node node = V2Nodes.decode(saved);
+      if (!tree.maybeAdd(node)) {
+        throw new OfflineFailure(
+            Reason.DAMAGED,
+            "%s: the key \"%.80s\" of API v2 is malformed or out of order"
+                .formatted(backup, node.path()));
+      }
+      checksum.addV2(saved);
+    });
   }
 
   private static HistoryWalk.Change checked(HistoryWalk.Change change) {

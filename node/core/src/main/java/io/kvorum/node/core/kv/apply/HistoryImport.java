@@ -15,6 +15,7 @@ import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.RecentVersions;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
+import io.kvorum.node.core.kv.v2.V2Import;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,6 +75,11 @@ public final class HistoryImport {
       workspace.keepDeletion(kv.key(), revision, change.sub());
     }
     workspace.loadRows();
+  }
+
+  /// Begins to fill the tree of API v2. It is complete with [#finish].
+  public V2Import importV2() {
+    return new V2Import(loader);
   }
 
   /// The revision of the newest change so far.

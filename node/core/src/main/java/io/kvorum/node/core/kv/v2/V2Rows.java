@@ -57,6 +57,11 @@ final class V2Rows {
     return parent.equals("/") ? "/" + name : parent + "/" + name;
   }
 
+  /// The key prefix of all nodes.
+  static byte[] nodes() {
+    return new byte[] {'n'};
+  }
+
   /// The row key of a node other than the root.
   static byte[] nodeKey(String path) {
     byte[] name = Bytes.utf8(path.substring(path.lastIndexOf('/') + 1)).array();
@@ -149,6 +154,10 @@ final class V2Rows {
 
   static byte[] eventKey(long index) {
     return new ByteWriter(1 + Long.BYTES).u8('e').i64(index).toArray();
+  }
+
+  static long eventIndex(byte[] key) {
+    return new ByteReader(key, 1).i64();
   }
 
   static byte[] eventsTo() {

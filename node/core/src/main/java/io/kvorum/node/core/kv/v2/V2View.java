@@ -6,6 +6,7 @@ import io.kvorum.node.core.kv.model.V2Event;
 import io.kvorum.node.core.kv.model.V2Node;
 import io.kvorum.node.core.kv.model.V2Rejection;
 import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.Rows;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -15,9 +16,11 @@ import org.jspecify.annotations.Nullable;
 /// The API v2 tree in one read view. It is valid while that view is retained.
 public final class V2View {
 
+  private final KvStore.Reader reader;
   private final V2Rows.V2Reader rows;
 
   V2View(KvStore.Reader reader) {
+    this.reader = reader;
     rows = V2Rows.of(reader);
   }
 
@@ -46,9 +49,29 @@ public final class V2View {
     };
   }
 
-  /// The oldest index whose event is kept; 0 if there is none.
+  public V2Walk walk() {
+    return new V2Walk(reader, index());
+  }
+
+  /// Whether the root has a child, even a hidden one.
+  public boolean hasKeys() {
+    try (KvStore.Cursor nodes =
+        reader.cursor(KvStore.Space.V2, V2Rows.nodes(), Rows.prefixEnd(V2Rows.nodes()))) {
+      return nodes.next();
+    }
+  }
+
+  /// The oldest index from which on all events are kept; 0 before the first change. A restored tree
+  /// has none up to the index of its backup.
   public long oldestEvent() {
-    return index() == 0 ? 0 : Math.max(1, index() - V2Rows.HISTORY + 1);
+    long index = index();
+    if (index == 0) {
+      return 0;
+    }
+    byte[] from = V2Rows.eventKey(Math.max(1, index - V2Rows.HISTORY + 1));
+    try (KvStore.Cursor events = reader.cursor(KvStore.Space.V2, from, V2Rows.eventsTo())) {
+      return events.next() ? V2Rows.eventIndex(events.key()) : index + 1;
+    }
   }
 
   /// Returns the first retained event at or after `from` that matches, or null.

@@ -148,6 +148,7 @@ public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
     var response = EpochsResponse.newBuilder();
     try (ReadView view = backend.retainView()) {
       response.setHeader(backend.header(view.revision())).setAppliedIndex(view.appliedIndex());
+      response.setHasV2Keys(view.v2().hasKeys());
       for (Epoch epoch : view.archive().epochs()) {
         response.addEpochsBuilder().setId(epoch.id()).setFirstIndex(epoch.firstIndex());
       }

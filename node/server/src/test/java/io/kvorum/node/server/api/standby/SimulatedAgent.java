@@ -200,6 +200,11 @@ final class SimulatedAgent implements Stores, Stores.Target {
     }
 
     @Override
+    public Optional<String> v2Obstacle() {
+      return Optional.empty();
+    }
+
+    @Override
     public void setFence(long id, boolean raised) throws StoreFailure {
       var request =
           new Command.AlarmRequest(
