@@ -1,11 +1,10 @@
 package io.kvorum.node.transport.tls;
 
 import io.kvorum.node.config.StartFailure;
+import io.kvorum.node.net.tls.Pem;
 import io.kvorum.node.net.tls.PemFile;
 import io.kvorum.node.net.tls.Trust;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -43,7 +42,7 @@ record Authorities(List<X509Certificate> certificates, boolean isComplete) {
   private static boolean isCutShort(String path) {
     String text;
     try {
-      text = Files.readString(Path.of(path), StandardCharsets.ISO_8859_1);
+      text = Pem.read(Path.of(path));
     } catch (IOException _) {
       return true;
     }
