@@ -98,7 +98,7 @@ check_versions() {
       grep -HE 'image: "?ghcr.io/[^/]+/(store|operator):|app.kubernetes.io/version:' manifests/*.yaml
       grep -HE '^  version:' manifests/samples/production*.yaml
       grep -HE '^ +default: [0-9]+\.[0-9]+\.' manifests/charts/kvorum/files/crds/storeclusters.kvorum.io.yaml
-      grep -Hm1 '^## ' CHANGELOG.md || echo 'CHANGELOG.md: no section'
+      grep -Hm1 '^## [0-9]' CHANGELOG.md || echo 'CHANGELOG.md: no section'
     } | grep -vE "[ :\"]${version//./\\.}\"?\$" || :
   )
   [ -z "$wrong" ] || fail "pom.xml has the version $version, but these lines have another version:"$'\n'"$wrong"

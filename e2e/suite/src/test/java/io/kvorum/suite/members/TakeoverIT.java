@@ -120,7 +120,7 @@ final class TakeoverIT {
         member.start(cluster.initialCluster(), "new", "--data-dir=" + data);
         assertThat(member.program().awaitExit(BOUND)).isEqualTo(1);
         assertThat(member.program().errors())
-            .contains("etcdctl snapshot save", "etcdutl snapshot restore");
+            .contains("kvorum ctl snapshot save", "etcdutl snapshot restore");
         assertThat(data.toFile().list()).containsExactly("member");
       }
     }

@@ -8,7 +8,7 @@ import static io.kvorum.node.config.FlagGroup.LOGGING;
 import static io.kvorum.node.config.FlagGroup.MEMBER;
 import static io.kvorum.node.config.FlagGroup.MONITORING;
 import static io.kvorum.node.config.FlagGroup.SECURITY;
-import static io.kvorum.node.config.ValueType.LIST;
+import static io.kvorum.node.config.ValueType.CSV;
 import static io.kvorum.node.config.ValueType.OPTIONAL_URLS;
 import static io.kvorum.node.config.ValueType.SWITCH;
 import static io.kvorum.node.config.ValueType.TEXT;
@@ -175,7 +175,7 @@ final class GrpcProxyFlags {
       works(
           "listen-cipher-suites",
           SECURITY,
-          LIST,
+          CSV,
           "",
           "TLS 1.2 cipher suites for clients, in order of preference.");
   static final Flag<String> TLS_MIN_VERSION = SecurityFlags.TLS_MIN_VERSION;

@@ -41,6 +41,21 @@ final class DataDirectoryCommandsTest {
     assertThat(succeed("snapshot", "status", saved).errors()).isEmpty();
   }
 
+  /// The database beside a member's data is that of an etcd that has started empty.
+  @Test
+  void memberThatEtcdHasRunOn_isNotRestoredFromTheFilesOfEtcd() throws IOException {
+    Path backup = directory.resolve("empty.db");
+    BackupFile.writeEmpty(backup);
+    succeed("restore", backup.toString(), data("both"));
+    Path snap = directory.resolve("both/member/snap");
+    Files.deleteIfExists(snap);
+    Files.copy(backup, Files.createDirectory(snap).resolve("db"));
+
+    String from = directory.resolve("both").toString();
+    assertThat(CommandRun.of("restore", from, "--from-data-dir", data("copy")).errors())
+        .contains("is Kvorum's");
+  }
+
   /// The cluster has a backup at revision 1, and one after a promotion.
   @Test
   void earlierBackup_isBumpedPastTheLaterOnes() throws IOException {

@@ -74,7 +74,7 @@ final class EtcdExclusion {
 
   private static String adviceForEtcd(Path dataDirectory, Path found) {
     return ("the data directory %s contains etcd's data (%s), which Kvorum cannot open:"
-            + " start etcd on it again and run 'etcdctl snapshot save backup.db'; then move the directory away and run"
+            + " start etcd on it again and run 'kvorum ctl snapshot save backup.db'; then move the directory away and run"
             + " 'etcdutl snapshot restore backup.db --data-dir %1$s' with this member's --name, --initial-cluster and"
             + " --initial-advertise-peer-urls; or copy the running etcd with 'kvorum ctl migrate'")
         .formatted(dataDirectory, found);

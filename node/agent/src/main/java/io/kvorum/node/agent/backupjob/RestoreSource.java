@@ -424,8 +424,10 @@ sealed interface RestoreSource extends AutoCloseable {
           new SurvivorCopy.Data(file, saved.backup().sha256(), epochs));
     }
 
+    /// An etcd that was started on a member's directory has left an empty database there.
     private boolean isOfEtcd() {
-      return Files.exists(directory.resolve(ETCD_DATABASE));
+      return Files.exists(directory.resolve(ETCD_DATABASE))
+          && !Files.exists(directory.resolve("member/IDENTITY"));
     }
 
     /// etcd's database does not tell its cluster's ID.

@@ -82,7 +82,7 @@ public final class ImportSource {
   ImportSource(Invocation invocation, BiFunction<String, Integer, InetSocketAddress> resolver)
       throws ClientFailure, IOException {
     this.resolver = resolver;
-    given = ClientConfig.endpoints(List.of(invocation.argument(0).split(",", -1)));
+    given = ClientConfig.endpoints(invocation.argument(0));
     this.invocation = invocation;
     ClientConfig settings = readSettings();
     hasTls = settings.tls().wanted() || given.getFirst().secure();

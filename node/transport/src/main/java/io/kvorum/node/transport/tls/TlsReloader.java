@@ -1,5 +1,7 @@
 package io.kvorum.node.transport.tls;
 
+import io.kvorum.node.config.StartFailure;
+import io.kvorum.node.net.text.PasswordText;
 import io.kvorum.node.net.tls.Revocations;
 import io.kvorum.node.transport.logging.Logs;
 import java.io.IOException;
@@ -93,9 +95,12 @@ public final class TlsReloader<T> implements Supplier<T> {
 
   private static String text(String file) {
     try {
-      return Files.readString(Path.of(file)).strip();
+      // The password is also a token, and a header cannot have blanks at its ends.
+      return PasswordText.of(Files.readAllBytes(Path.of(file))).strip();
     } catch (IOException _) {
       return "";
+    } catch (IllegalArgumentException e) {
+      throw StartFailure.configuration(file + ": " + e.getMessage());
     }
   }
 
