@@ -24,6 +24,7 @@ record PemBlocks(List<Block> blocks, List<Skipped> skipped) {
   enum Flaw {
     DISABLED("is commented out or indented"),
     MALFORMED("does not have -----BEGIN and a matching -----END on lines of their own"),
+    BARE_CR("has lines that end with CR alone; save the file with LF or CRLF"),
     NOT_BASE64("is not base64");
 
     private final String text;
@@ -59,6 +60,10 @@ record PemBlocks(List<Block> blocks, List<Skipped> skipped) {
 
   private void add(List<String> lines, int begin) {
     String first = lines.get(begin);
+    if (first.contains("\r")) {
+      skipped.add(new Skipped(begin, Flaw.BARE_CR));
+      return;
+    }
     if (!first.startsWith(BEGIN)) {
       skipped.add(new Skipped(begin, Flaw.DISABLED));
       return;

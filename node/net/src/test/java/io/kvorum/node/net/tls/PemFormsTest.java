@@ -103,6 +103,16 @@ final class PemFormsTest {
     assertThat(Pem.privateKey(key.replace("PRIVATE KEY", label))).isEqualTo(keys.getPrivate());
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"", "# a comment\n"})
+  void linesThatEndWithCrAlone_areNamed_andHideNoRevocation(String comment) throws Exception {
+    String list = (comment + revoking(two)).replace('\n', '\r');
+
+    assertThatThrownBy(() -> Pem.certificates((comment + one).replace('\n', '\r')))
+        .hasMessageEndingWith("has lines that end with CR alone; save the file with LF or CRLF");
+    assertThatThrownBy(() -> check(revoking(one) + list, two)).hasMessageEndingWith("is damaged");
+  }
+
   @Test
   void everyRevocationListOfAFile_counts() throws Exception {
     String first = revoking(one);
