@@ -5,6 +5,7 @@ import static io.kvorum.node.server.Calls.errorOf;
 import static io.kvorum.node.server.Calls.putRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.grpc.CallOptions;
@@ -69,6 +70,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -526,6 +528,33 @@ class AuthTest {
       assertThat(errorOf(() -> signIn(node, old, "user", "user"))).contains("failed");
       assertThat(put(node, signIn(node, old, "user", "new"), "k")).isEqualTo("OK");
       assertThat(put(node, old, "k")).isEqualTo(BAD_TOKEN);
+    }
+  }
+
+  @Test
+  void passwordThatIsChangedByItsHash_admitsTheUser() {
+    try (var cluster = LocalCluster.started(directory, 1)) {
+      LocalCluster.Node node = cluster.node(1);
+      enable(node);
+      var root = auth(node, signIn(node, "root", "root"));
+      var user = auth(node, signIn(node, "user", "user"));
+      String hashOfHp = "$2a$04$abcdefghijklmnopqrstuu3KmFUjGMYdP3OgQzSRx458D1e11zUhW";
+      var change = AuthUserChangePasswordRequest.newBuilder().setName("user");
+      var notBase64 = change.setHashedPassword(hashOfHp).build();
+      var byHash =
+          change
+              .setHashedPassword(
+                  Base64.getEncoder()
+                      .encodeToString(ByteString.copyFromUtf8(hashOfHp).toByteArray()))
+              .build();
+
+      assertThat(errorOf(() -> user.userChangePassword(byHash))).isEqualTo(DENIED);
+      assertThat(errorOf(() -> root.userChangePassword(notBase64))).startsWith("UNKNOWN auth:");
+      assertThat(put(node, signIn(node, "user", "user"), "k")).isEqualTo("OK");
+      var _ = root.userChangePassword(byHash);
+      assertThat(put(node, signIn(node, "user", "hp"), "k")).isEqualTo("OK");
+      var _ = root.userChangePassword(byHash.toBuilder().setPassword("plain").build());
+      assertThat(put(node, signIn(node, "user", "plain"), "k")).isEqualTo("OK");
     }
   }
 

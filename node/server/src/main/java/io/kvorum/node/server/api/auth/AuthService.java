@@ -1,5 +1,7 @@
 package io.kvorum.node.server.api.auth;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import com.google.protobuf.MessageLite;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.invariant.Invariant;
@@ -54,6 +56,7 @@ import io.kvorum.node.server.api.admission.WriteAdmission;
 import io.kvorum.node.server.api.kv.ResponseWriter;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.CallScope;
+import java.util.Base64;
 import java.util.List;
 import java.util.function.Function;
 
@@ -129,12 +132,28 @@ final class AuthService extends AuthGrpc.AuthImplBase {
         change(
             client,
             header -> AuthUserChangePasswordResponse.newBuilder().setHeader(header).build());
+    if (request.getPassword().isEmpty() && !request.getHashedPassword().isEmpty()) {
+      changeToHash(request, call);
+      return;
+    }
     hashed(
         request,
         request.getPassword(),
         backend.accounts().user(request.getName()).map(User::passwordHash).orElse(""),
         call,
         hash -> new AuthCommand.ChangePassword(request.getName(), hash));
+  }
+
+  /// Takes a hash in base64 that the client has made. The error for other text is etcd's.
+  private void changeToHash(AuthUserChangePasswordRequest request, UnaryCall<?> call) {
+    String hash;
+    try {
+      hash = new String(Base64.getDecoder().decode(request.getHashedPassword()), US_ASCII);
+    } catch (IllegalArgumentException _) {
+      call.fail(ApiError.PASSWORDLESS_USER);
+      return;
+    }
+    admission.propose(new AuthCommand.ChangePassword(request.getName(), hash), call);
   }
 
   /// Proposes a command with a password's hash. Unauthorized callers are rejected before the

@@ -58,9 +58,10 @@ final class Passwords implements AutoCloseable {
   /// Keeps the hash of a password that is set again, so that the user's watches go on.
   ///
   /// An empty password gets a hash that no password matches. It is what a script sends whose
-  /// variable is not set, and anybody could log in with it.
+  /// variable is not set, and anybody could log in with it. To bcrypt, a password of NUL characters
+  /// is the empty one too.
   String rehash(String password, String currentHash) {
-    if (password.isEmpty()) {
+    if (password.chars().allMatch(each -> each == 0)) {
       return "";
     }
     boolean sameCost = currentHash.startsWith("$2a$%02d$".formatted(cost));

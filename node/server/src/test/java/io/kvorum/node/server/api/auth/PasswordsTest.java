@@ -66,6 +66,7 @@ final class PasswordsTest {
     try (var passwords = new Passwords(4)) {
       assertThat(passwords.matches("", passwords.rehash("", ""))).isFalse();
       assertThat(passwords.matches("", passwords.rehash("", passwords.hash("")))).isFalse();
+      assertThat(passwords.matches("", passwords.rehash("\0\0", ""))).isFalse();
     }
   }
 
