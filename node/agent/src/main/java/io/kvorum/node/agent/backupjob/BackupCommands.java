@@ -131,7 +131,7 @@ public final class BackupCommands {
       if (unsaved instanceof V2Keys.Some) {
         throw new ArchiveException(
             Reason.REQUEST_REJECTED,
-            "%s is incomplete: %s"
+            "%s was saved, but is incomplete: %s"
                 .formatted(
                     partial.run(archiver, request.keepingAll()).uri(),
                     unsaved.missingInBackup().orElseThrow()));

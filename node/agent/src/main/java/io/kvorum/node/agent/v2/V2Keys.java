@@ -32,6 +32,6 @@ public sealed interface V2Keys {
     return obstacle(
         "the store",
         "which its member leaves out of backups",
-        "upgrade Kvorum, or move them out of etcd");
+        "upgrade all members if they run Kvorum 0.1.0, or move the keys out if they run etcd");
   }
 }

@@ -77,7 +77,7 @@ public final class SnapshotCommands {
     V2Keys unsaved = unsavedV2Keys(invocation, client, Path.of(file));
     String missing = unsaved.missingInBackup().orElse("");
     if (unsaved instanceof V2Keys.Some) {
-      throw ClientFailure.error("%s is incomplete: %s".formatted(file, missing));
+      throw ClientFailure.error("%s was saved, but is incomplete: %s".formatted(file, missing));
     }
     if (!missing.isEmpty()) {
       invocation.printError("Warning: " + missing);

@@ -64,7 +64,8 @@ public record BrowserGuard(List<String> origins, List<String> hosts, List<String
         new Rejection(
             421,
             "The Host header of this request is not in --host-whitelist. This may be a"
-                + " DNS rebinding attack.\n");
+                + " DNS rebinding attack. If it is not, list every name and address that clients"
+                + " use in that flag.\n");
   }
 
   public BrowserGuard {
