@@ -26,6 +26,7 @@ final class ProxyDocument {
       - Users must log in with passwords, because members see only the proxy's certificate and not the client's. That certificate must have no common name, or members would take it as the user of every client that does not log in.
       - `--namespace` puts a prefix before all keys, locks and elections. It is no security boundary: calls about roles, compactions, leases and backups still act on the whole store.
       - With 1Gi of memory it holds 200,000 watches, and responses of about 100 MB.
+      - It [rejects web pages](security.md#web-pages-cors-and-dns-rebinding) and [closes connections that are no longer trusted](security.md#revoking-access), as a member does.
       - Its own health and metrics are at `/proxy/health` and `/proxy/metrics`.
 
       ## The gateway
