@@ -4,7 +4,10 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.Permission;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -87,13 +90,40 @@ final class Grants {
 
   /// An empty range is treated as its start key.
   private static boolean covers(List<KeyRanges> sets, KeyRange range) {
-    for (Bytes from = range.start(); ; ) {
-      KeyRange found = around(sets, from);
-      Bytes end = found == null ? null : found.end();
-      if (found == null || end == null || found.reaches(range)) {
-        return found != null;
+    KeyRange first = around(sets, range.start());
+    return first != null && (first.reaches(range) || coverTogether(sets, range));
+  }
+
+  /// A set, and the next of its ranges that may extend what is covered.
+  private record Candidate(KeyRanges set, KeyRange range) {}
+
+  /// Merges the sets in one pass, because many roles may cover a range in turn.
+  private static boolean coverTogether(List<KeyRanges> sets, KeyRange range) {
+    var candidates =
+        new PriorityQueue<Candidate>(Comparator.comparing(each -> each.range().start()));
+    Bytes uncovered = range.start();
+    for (KeyRanges set : sets) {
+      offer(candidates, set, uncovered);
+    }
+    while (!candidates.isEmpty()) {
+      Candidate next = candidates.remove();
+      if (next.range().start().compareTo(uncovered) > 0) {
+        return false;
       }
-      from = end;
+      Bytes end = next.range().end();
+      if (end == null || next.range().reaches(range)) {
+        return true;
+      }
+      uncovered = end.compareTo(uncovered) > 0 ? end : uncovered;
+      offer(candidates, next.set(), uncovered);
+    }
+    return false;
+  }
+
+  private static void offer(Queue<Candidate> candidates, KeyRanges set, Bytes from) {
+    KeyRange next = set.from(from);
+    if (next != null) {
+      candidates.add(new Candidate(set, next));
     }
   }
 

@@ -37,6 +37,21 @@ final class KeyRanges {
 
   /// The range that has the key, if there is one.
   @Nullable KeyRange around(Bytes key) {
+    int next = indexAfter(key);
+    return next > 0 && ranges.get(next - 1).wants(key) ? ranges.get(next - 1) : null;
+  }
+
+  /// The first range that has the key or a later one, if there is one.
+  @Nullable KeyRange from(Bytes key) {
+    int next = indexAfter(key);
+    if (next > 0 && ranges.get(next - 1).wants(key)) {
+      return ranges.get(next - 1);
+    }
+    return next < ranges.size() ? ranges.get(next) : null;
+  }
+
+  /// The index of the first range that starts after the key.
+  private int indexAfter(Bytes key) {
     int low = 0;
     int high = ranges.size();
     while (low < high) {
@@ -47,6 +62,6 @@ final class KeyRanges {
         high = middle;
       }
     }
-    return low > 0 && ranges.get(low - 1).wants(key) ? ranges.get(low - 1) : null;
+    return low;
   }
 }

@@ -10,9 +10,11 @@ import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.Permission;
 import io.kvorum.node.core.kv.store.KvStore;
 import java.lang.management.ManagementFactory;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -28,6 +30,32 @@ final class AccessCostTest {
 
     assertThat(allocatedByOneCheckEach(accounts)).isLessThan(8 * accounts.bytes());
     assertThat(allocatedByOneCheckEach(accounts)).isLessThan(1_000L * users);
+  }
+
+  /// A search of all roles for each of the 68,000 pieces would take many seconds.
+  @Test
+  void rangeThatManyLargeRolesCoverInTurn_isCheckedInOnePass() {
+    int count = 4_000;
+    int pieces = 17 * count;
+    var roles = new ArrayList<Grants>();
+    for (int role = 0; role < count; role++) {
+      roles.add(
+          new Grants(
+              IntStream.iterate(role, i -> i < pieces, i -> i + count)
+                  .mapToObj(i -> new Permission(Permission.Type.READ, key(i), key(i + 1)))
+                  .toList()));
+    }
+    Grants user = Grants.union(roles);
+
+    long before = THREADS.getCurrentThreadCpuTime();
+    assertThat(user.mayRead(KeyRange.of(key(0), key(pieces)))).isTrue();
+    assertThat(user.mayRead(KeyRange.of(key(0), key(pieces + 1)))).isFalse();
+    assertThat(Duration.ofNanos(THREADS.getCurrentThreadCpuTime() - before))
+        .isLessThan(Duration.ofSeconds(3));
+  }
+
+  private static Bytes key(int number) {
+    return Bytes.utf8("%06d".formatted(number));
   }
 
   private static long allocatedByOneCheckEach(Accounts accounts) {
