@@ -2,13 +2,15 @@ package io.kvorum.node.core.kv.read;
 
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.model.TxnWork;
 import java.util.List;
-import java.util.TreeSet;
+import java.util.Map;
+import java.util.TreeMap;
 
 /// Finds out whether a transaction that writes would stay within the read limit. Once it is in the
 /// log, it cannot be rejected for its work.
@@ -18,7 +20,9 @@ import java.util.TreeSet;
 /// a read at a compacted revision is in the branch that is taken.
 public final class TxnDryRun {
   private final ReadView limited;
-  private final TreeSet<Bytes> touched = new TreeSet<>();
+
+  /// The keys of the operations so far, with the length of the value that each may get.
+  private final TreeMap<Bytes, Integer> touched = new TreeMap<>();
 
   private TxnDryRun(ReadView limited) {
     this.limited = limited;
@@ -42,17 +46,28 @@ public final class TxnDryRun {
 
   private void measure(Operation operation) {
     if (operation instanceof RangeQuery query) {
-      // A range also scans the keys that the transaction touched earlier.
-      limited.charge(
-          touched.tailSet(query.key()).stream().takeWhile(query.range()::wants).count(), 0);
+      RangeQuery unsorted = withoutSorting(query).withRevision(query.revision());
+      chargeTouched(unsorted);
       // A future revision may have come by then.
       long revision = limited.revisionOf(query);
       var _ =
-          new RangeScan(withoutSorting(query).withRevision(revision), revision)
+          new RangeScan(unsorted.withRevision(revision), revision)
               .measure(limited, ResponseBudget.ENDLESS);
-      touched.add(query.key());
+      touched.putIfAbsent(query.key(), 0);
     } else if (operation instanceof Command.Put put) {
-      touched.add(put.key());
+      touched.merge(put.key(), put.value().length(), Math::max);
+    }
+  }
+
+  /// A range also scans the keys that the transaction touched earlier, and reads what it put there.
+  private void chargeTouched(RangeQuery query) {
+    boolean readsValues = !query.keysOnly() && !query.countOnly() && query.revision() <= 0;
+    KeyRange range = query.range();
+    for (Map.Entry<Bytes, Integer> each : touched.tailMap(query.key()).entrySet()) {
+      if (!range.wants(each.getKey())) {
+        return;
+      }
+      limited.charge(1, readsValues ? each.getValue() : 0);
     }
   }
 

@@ -8,13 +8,16 @@ import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.ResponseBudget;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -66,6 +69,25 @@ final class ReadLimitTest {
   @MethodSource("cheapReads")
   void valuesThatAreNotRead_doNotCount(RangeQuery query) {
     assertThat(areTooMuchWork(query, 100)).containsOnly(false);
+  }
+
+  @Test
+  void valueThatTheTransactionPuts_countsEachTimeThatItIsRead() {
+    RangeQuery own = RangeQuery.of(Bytes.utf8("new"), Bytes.EMPTY);
+    RangeQuery byValue =
+        own.withSort(RangeQuery.SortOrder.ASCEND, RangeQuery.SortTarget.VALUE).withKeysOnly();
+
+    assertThat(isTooMuchWorkAfterPut(own, 500)).isFalse();
+    assertThat(isTooMuchWorkAfterPut(own, 600)).isTrue();
+    assertThat(isTooMuchWorkAfterPut(byValue, 600)).isTrue();
+    assertThat(isTooMuchWorkAfterPut(own.withKeysOnly(), 600)).isFalse();
+    assertThat(isTooMuchWorkAfterPut(own.withCountOnly(), 600)).isFalse();
+  }
+
+  private static boolean isTooMuchWorkAfterPut(RangeQuery query, int times) {
+    var branch = new ArrayList<Operation>(Collections.nCopies(times, query));
+    branch.addFirst(Command.Put.of(query.key(), Bytes.wrap(new byte[1 << 20])));
+    return TxnDryRun.isTooMuchWork(new Command.Txn(List.of(), branch, List.of()), VIEW);
   }
 
   private static List<Boolean> areTooMuchWork(RangeQuery query, int times) {
