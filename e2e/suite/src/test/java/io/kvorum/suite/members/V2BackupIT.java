@@ -113,6 +113,26 @@ final class V2BackupIT {
     }
   }
 
+  @Test
+  void directoryOfOldEtcd_hasTheKeysThatItsLoggedRequestsHaveLeft() throws Exception {
+    try (MemberProcess etcd = start(member(Product.OLD_ETCD, "etcd"))) {
+      succeed(at(etcd, "put", "k", "v"));
+      Program.Launch fromDirectory =
+          ctl("restore", etcd.dataDirectory().toString(), "--from-data-dir")
+              .with("--data-dir=" + directory.resolve("offline"));
+      change(etcd, "PUT", "/kept?value=v");
+      assertThat(send(etcd, "DELETE", "/kept?prevValue=other").statusCode()).isEqualTo(412);
+      assertThat(send(etcd, "PUT", "/kept?prevExist=false&ttl=0").statusCode()).isEqualTo(412);
+      fail(fromDirectory, HAS_KEYS);
+
+      change(etcd, "DELETE", "/kept?prevValue=v");
+      change(etcd, "PUT", "/dir/key?value=v");
+      change(etcd, "DELETE", "/dir/key");
+      change(etcd, "DELETE", "/dir?dir=true");
+      succeed(fromDirectory);
+    }
+  }
+
   private static List<Path> files(String archive, String suffix) throws IOException {
     try (Stream<Path> files = Files.walk(Path.of(archive))) {
       return files.filter(file -> file.toString().endsWith(suffix)).sorted().toList();
@@ -160,15 +180,19 @@ final class V2BackupIT {
   }
 
   private static String change(MemberProcess member, String method, String key) throws Exception {
+    HttpResponse<String> response = send(member, method, key);
+    assertThat(response.statusCode()).as(response.body()).isIn(List.of(200, 201));
+    return response.body();
+  }
+
+  private static HttpResponse<String> send(MemberProcess member, String method, String key)
+      throws Exception {
     try (HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
-      HttpResponse<String> response =
-          http.send(
-              HttpRequest.newBuilder(URI.create(member.clientUrl() + "/v2/keys" + key))
-                  .method(method, HttpRequest.BodyPublishers.noBody())
-                  .build(),
-              HttpResponse.BodyHandlers.ofString());
-      assertThat(response.statusCode()).as(response.body()).isIn(List.of(200, 201));
-      return response.body();
+      return http.send(
+          HttpRequest.newBuilder(URI.create(member.clientUrl() + "/v2/keys" + key))
+              .method(method, HttpRequest.BodyPublishers.noBody())
+              .build(),
+          HttpResponse.BodyHandlers.ofString());
     }
   }
 

@@ -12,26 +12,33 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /// Looks for keys of API v2 in the data directory of etcd. They are not in its database, but in its
 /// last Raft snapshot and the log after that.
 ///
-/// It follows only the root's children, and takes a write for a success. A damaged file ends the
-/// search in that file, because the database may still be sound.
+/// The log has the requests that failed too. So a key counts as written unless that has certainly
+/// failed, and as deleted only if that is certain. A damaged file ends the search in that file,
+/// because the database may still be sound.
 public final class EtcdV2Files {
 
   /// etcd keeps the users' keys in this directory of its tree.
-  private static final String KEYS = "1";
+  private static final String KEYS = "/1";
 
   private static final int ENTRY_RECORD = 2;
 
-  private final Set<String> names = new HashSet<>();
-  private final Set<String> directories = new HashSet<>();
+  private static final Node DIRECTORY = new Node(true, ByteString.EMPTY);
+
+  /// @param value empty also if it is not known
+  private record Node(boolean isDirectory, ByteString value) {}
+
+  /// Those below [#KEYS], by their paths.
+  private final TreeMap<String, Node> nodes = new TreeMap<>();
+
   private final long nowNanos;
   private long snapshotIndex;
 
@@ -49,7 +56,7 @@ public final class EtcdV2Files {
     for (Path log : files(dataDirectory.resolve("member/wal"), ".wal")) {
       tree.readLog(log);
     }
-    return !tree.names.isEmpty();
+    return !tree.nodes.isEmpty();
   }
 
   private static List<Path> files(Path directory, String suffix) throws IOException {
@@ -66,19 +73,22 @@ public final class EtcdV2Files {
       UnknownFieldSet snapshot = message(UnknownFieldSet.parseFrom(Files.readAllBytes(file)), 2);
       JsonNode tree = JsonTrees.parse(bytes(snapshot, 1).toStringUtf8());
       snapshotIndex = number(message(snapshot, 2), 2);
-      tree.at("/Root/Children/" + KEYS + "/Children")
-          .forEachEntry((name, node) -> add(name, !node.path("Children").isEmpty()));
+      addChildren(KEYS, tree.at("/Root/Children" + KEYS));
       return true;
     } catch (InvalidProtocolBufferException | IllegalArgumentException _) {
       return false;
     }
   }
 
-  private void add(String name, boolean hasChildren) {
-    names.add(name);
-    if (hasChildren) {
-      directories.add(name);
-    }
+  private void addChildren(String directory, JsonNode saved) {
+    saved
+        .path("Children")
+        .forEachEntry((name, child) -> {
+          String path = directory + "/" + name;
+          ByteString value = ByteString.copyFromUtf8(child.path("Value").asText());
+          nodes.put(path, new Node(child.path("Children").isObject(), value));
+          addChildren(path, child);
+        });
   }
 
   private void readLog(Path file) throws IOException {
@@ -113,27 +123,65 @@ public final class EtcdV2Files {
     }
     UnknownFieldSet request = message(entry, 4);
     String method = bytes(request, 2).toStringUtf8();
-    if (!List.of("PUT", "POST", "DELETE").contains(method)) {
+    String path = bytes(request, 3).toStringUtf8();
+    switch (method) {
+      // The log does not tell the name that the key gets.
+      case "POST" -> put(path + "/" + number(entry, 3), request);
+      case "PUT" -> put(path, request);
+      case "DELETE" -> delete(path, request);
+      default -> {}
+    }
+  }
+
+  private void put(String path, UnknownFieldSet request) {
+    Node old = nodes.get(path);
+    boolean mustBeNew = request.hasField(8) && number(request, 8) == 0;
+    boolean mustExist = number(request, 8) != 0;
+    if (!path.startsWith(KEYS + "/")
+        || (old != null && (mustBeNew || (old.isDirectory() && !mustExist)))) {
       return;
     }
-    String[] path = bytes(request, 3).toStringUtf8().split("/", 4);
-    if (path.length < 2 || !path[1].equals(KEYS)) {
+    for (int at = path.lastIndexOf('/'); at > KEYS.length(); at = path.lastIndexOf('/', at - 1)) {
+      nodes.putIfAbsent(path.substring(0, at), DIRECTORY);
+    }
+    if (old != null && !isCertainToMatch(request, old)) {
+      if (number(request, 7) != 0) {
+        nodes.put(path, new Node(old.isDirectory(), ByteString.EMPTY));
+      }
       return;
     }
-    String name = path.length > 2 ? path[2] : "";
-    boolean isBelow = path.length > 3 || method.equals("POST");
     long expiration = number(request, 9);
-    boolean isRecursive = number(request, 12) != 0;
-    boolean ends =
-        method.equals("DELETE")
-            ? isRecursive || !directories.contains(name)
-            : expiration != 0 && expiration < nowNanos;
-    if (ends && !isBelow) {
-      names.remove(name);
-      directories.remove(name);
-    } else if (!method.equals("DELETE")) {
-      add(name, isBelow);
+    if (expiration != 0 && expiration < nowNanos) {
+      remove(path);
+    } else if (old == null || !old.isDirectory()) {
+      nodes.put(path, new Node(number(request, 5) != 0, bytes(request, 4)));
     }
+  }
+
+  private void delete(String path, UnknownFieldSet request) {
+    Node old = nodes.get(path);
+    boolean isRecursive = number(request, 12) != 0;
+    boolean isEmptyDirectory = number(request, 5) != 0 && below(path).isEmpty();
+    if (old != null
+        && isCertainToMatch(request, old)
+        && (!old.isDirectory() || isRecursive || isEmptyDirectory)) {
+      remove(path);
+    }
+  }
+
+  /// Checks a request's `prevValue`. The index of a node is not known, so no `prevIndex` matches.
+  private static boolean isCertainToMatch(UnknownFieldSet request, Node node) {
+    ByteString value = bytes(request, 6);
+    return number(request, 7) == 0 && (value.isEmpty() || value.equals(node.value()));
+  }
+
+  private void remove(String path) {
+    nodes.remove(path);
+    below(path).clear();
+  }
+
+  private SortedMap<String, Node> below(String path) {
+    return nodes.subMap(path + '/', path + (char) ('/' + 1));
   }
 
   private static UnknownFieldSet message(UnknownFieldSet parent, int field)
