@@ -58,21 +58,28 @@ final class Passwords implements AutoCloseable {
   /// Keeps the hash of a password that is set again, so that the user's watches go on.
   ///
   /// An empty password gets a hash that no password matches. It is what a script sends whose
-  /// variable is not set, and anybody could log in with it. To bcrypt, a password of NUL characters
-  /// is the empty one too.
+  /// variable is not set, and anybody could log in with it.
   String rehash(String password, String currentHash) {
-    if (password.chars().allMatch(each -> each == 0)) {
+    if (isEmpty(password)) {
       return "";
     }
     boolean sameCost = currentHash.startsWith("$2a$%02d$".formatted(cost));
     return sameCost && matches(password, currentHash) ? currentHash : hash(password);
   }
 
+  /// To bcrypt, a password of NUL characters is the empty one too.
+  private static boolean isEmpty(String password) {
+    return password.chars().limit(MAX_BYTES).allMatch(each -> each == 0);
+  }
+
+  /// An empty password matches nothing, not even the hash that etcd or 0.1.0 has stored for one.
   boolean matches(String password, String hash) {
     try {
       return verifier.verify(
-              password.getBytes(StandardCharsets.UTF_8), hash.getBytes(StandardCharsets.US_ASCII))
-          .verified;
+                  password.getBytes(StandardCharsets.UTF_8),
+                  hash.getBytes(StandardCharsets.US_ASCII))
+              .verified
+          && !isEmpty(password);
     } catch (IllegalArgumentException _) {
       // The hash is malformed. A client or a backup can supply any text as one.
       return false;

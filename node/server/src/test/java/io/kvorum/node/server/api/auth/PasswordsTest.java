@@ -6,6 +6,7 @@ import io.kvorum.node.server.api.Readers;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.rpc.CallScope;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
@@ -67,6 +68,16 @@ final class PasswordsTest {
       assertThat(passwords.matches("", passwords.rehash("", ""))).isFalse();
       assertThat(passwords.matches("", passwords.rehash("", passwords.hash("")))).isFalse();
       assertThat(passwords.matches("", passwords.rehash("\0\0", ""))).isFalse();
+    }
+  }
+
+  /// 0.1.0 and etcd store such a hash.
+  @Test
+  void hashOfAnEmptyPassword_admitsNobody() {
+    try (var passwords = new Passwords(4)) {
+      String stored = passwords.hash("");
+      assertThat(List.of("", "\0", "\0".repeat(72) + "x"))
+          .noneMatch(password -> passwords.matches(password, stored));
     }
   }
 
