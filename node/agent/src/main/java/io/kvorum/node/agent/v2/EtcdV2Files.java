@@ -11,7 +11,9 @@ import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.DateTimeException;
 import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -75,7 +77,7 @@ public final class EtcdV2Files {
       snapshotIndex = number(message(snapshot, 2), 2);
       addChildren(KEYS, tree.at("/Root/Children" + KEYS));
       return true;
-    } catch (InvalidProtocolBufferException | IllegalArgumentException _) {
+    } catch (InvalidProtocolBufferException | IllegalArgumentException | DateTimeException _) {
       return false;
     }
   }
@@ -84,11 +86,20 @@ public final class EtcdV2Files {
     saved
         .path("Children")
         .forEachEntry((name, child) -> {
+          if (hasExpired(OffsetDateTime.parse(child.path("ExpireTime").asText()).toInstant())) {
+            return;
+          }
           String path = directory + "/" + name;
           ByteString value = ByteString.copyFromUtf8(child.path("Value").asText());
           nodes.put(path, new Node(child.path("Children").isObject(), value));
           addChildren(path, child);
         });
+  }
+
+  /// A key without a TTL has a time in the year 1.
+  private boolean hasExpired(Instant expiration) {
+    return expiration.isAfter(Instant.EPOCH)
+        && expiration.isBefore(Instant.EPOCH.plusNanos(nowNanos));
   }
 
   private void readLog(Path file) throws IOException {
