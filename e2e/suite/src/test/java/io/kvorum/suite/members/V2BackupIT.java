@@ -73,6 +73,13 @@ final class V2BackupIT {
       Await.until("a restored key expires", BOUND, () -> isMissing(member, "/brief"));
       assertThat(tree(member)).isEqualTo(tree);
     }
+
+    // etcd's snapshots then repeat the bucket of ours, without the keys that etcd has.
+    try (MemberProcess etcd = member(Product.OLD_ETCD, "rolled-back")) {
+      Backup.restore(etcd, Product.OLD_ETCD, cluster(etcd), snapshot);
+      change(start(etcd), "PUT", "/later?value=v");
+      fail(at(etcd, "snapshot", "save", directory.resolve("later.db").toString()), HAS_KEYS);
+    }
   }
 
   @Test

@@ -74,7 +74,7 @@ public final class SnapshotCommands {
             bounded ? invocation.settings().commandTimeout().toNanos() : 0,
             _ -> {},
             _ -> {});
-    V2Keys unsaved = unsavedV2Keys(invocation, client, Path.of(file));
+    V2Keys unsaved = unsavedV2Keys(invocation, client, Path.of(file), version);
     String missing = unsaved.missingInBackup().orElse("");
     if (unsaved instanceof V2Keys.Some) {
       throw ClientFailure.error("%s was saved, but is incomplete: %s".formatted(file, missing));
@@ -89,10 +89,13 @@ public final class SnapshotCommands {
   }
 
   /// A member that has no quorum saves a snapshot, but does not tell that it saves API v2.
-  private static V2Keys unsavedV2Keys(Invocation invocation, Client client, Path saved)
-      throws IOException {
+  ///
+  /// @param version empty for etcd before 3.6. That keeps the bucket of a restored snapshot of
+  ///   ours, but has its own keys elsewhere
+  private static V2Keys unsavedV2Keys(
+      Invocation invocation, Client client, Path saved, String version) throws IOException {
     try (BackupFile file = BackupFile.open(saved)) {
-      if (BoltFile.open(file).buckets().contains(V2Bucket.NAME)) {
+      if (!version.isEmpty() && BoltFile.open(file).buckets().contains(V2Bucket.NAME)) {
         return new V2Keys.None();
       }
     }
