@@ -15,9 +15,10 @@ import io.kvorum.node.client.identity.Addressee.Verdict;
 import io.kvorum.node.net.background.Timers;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 /// between two calls without telling. So each connection is checked, and no call does more work.
 ///
 /// A rejected connection stays open and unused. Its name is looked up each second, and gRPC moves
-/// to the new address when there is one. All methods run in the channel's synchronization context.
+/// to the new address when there is one. All but the picker run in the channel's synchronization
+/// context.
 public final class VerifyingBalancer extends ForwardingLoadBalancer {
 
   private static final String NAME = "kvorum_verifying";
@@ -44,7 +46,7 @@ public final class VerifyingBalancer extends ForwardingLoadBalancer {
   private final Helper helper;
   private final Settings settings;
   private final LoadBalancer policy;
-  private final List<Connection> connections = new ArrayList<>();
+  private final List<Connection> connections = new CopyOnWriteArrayList<>();
   private final Timers.Timer reviews;
   private boolean isShutDown;
 
@@ -137,7 +139,7 @@ public final class VerifyingBalancer extends ForwardingLoadBalancer {
     private long openedNanos;
     private boolean isAsking;
     private @Nullable Identity found;
-    private Verdict verdict = Verdict.UNDECIDED;
+    private volatile Verdict verdict = Verdict.UNDECIDED;
 
     Connection(Subchannel subchannel) {
       this.subchannel = subchannel;
@@ -265,8 +267,34 @@ public final class VerifyingBalancer extends ForwardingLoadBalancer {
     }
 
     @Override
+    public void updateBalancingState(ConnectivityState state, SubchannelPicker picker) {
+      boolean hasNone = state == ConnectivityState.TRANSIENT_FAILURE;
+      helper.updateBalancingState(state, hasNone ? new UnhealthyPicker(picker) : picker);
+    }
+
+    @Override
     protected Helper delegate() {
       return helper;
+    }
+  }
+
+  /// Takes any accepted connection, for a policy that has none because all fail its health check.
+  /// Members whose disks are full still serve reads.
+  private final class UnhealthyPicker extends SubchannelPicker {
+    private final SubchannelPicker failing;
+
+    UnhealthyPicker(SubchannelPicker failing) {
+      this.failing = failing;
+    }
+
+    @Override
+    public PickResult pickSubchannel(PickSubchannelArgs call) {
+      List<Connection> accepted =
+          connections.stream().filter(each -> each.verdict == Verdict.ACCEPTED).toList();
+      return accepted.isEmpty()
+          ? failing.pickSubchannel(call)
+          : PickResult.withSubchannel(
+              accepted.get(ThreadLocalRandom.current().nextInt(accepted.size())).subchannel);
     }
   }
 

@@ -28,7 +28,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// The gRPC channel to the members: one connection each, used round robin among those that belong
-/// to the cluster and report healthy.
+/// to the cluster and report healthy. If none is healthy, the others get the calls.
 final class Upstream implements AutoCloseable {
 
   /// A connection attempt that takes longer is retried.

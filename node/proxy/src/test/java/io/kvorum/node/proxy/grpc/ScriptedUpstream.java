@@ -55,6 +55,8 @@ final class ScriptedUpstream implements AutoCloseable {
   /// Includes the renewals that wait for their turn.
   final AtomicInteger arrivedRenewals = new AtomicInteger();
 
+  final HealthStatusManager health = new HealthStatusManager();
+
   private final String address = Loopback.next(PORT);
   private final BlockingQueue<WatchTalk> watches = new LinkedBlockingQueue<>();
   private final BlockingQueue<StreamObserver<PutResponse>> puts = new LinkedBlockingQueue<>();
@@ -76,7 +78,7 @@ final class ScriptedUpstream implements AutoCloseable {
               .addService(new Leases(renewing))
               .addService(new Watches())
               .addService(ServerInterceptors.intercept(new Keys(), new BrokenChunks()))
-              .addService(new HealthStatusManager().getHealthService())
+              .addService(health.getHealthService())
               .build()
               .start();
     } catch (IOException e) {
