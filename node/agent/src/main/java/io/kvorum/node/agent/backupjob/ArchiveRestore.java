@@ -9,6 +9,9 @@ import io.kvorum.node.cli.command.Subcommand;
 import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.datadir.offline.RestoreRequest;
 import io.kvorum.node.datadir.offline.RestoreResult;
+import io.kvorum.node.etcdformat.BackupFile;
+import io.kvorum.node.etcdformat.V2Nodes;
+import io.kvorum.node.etcdformat.bolt.BoltFile;
 import io.kvorum.node.net.json.JsonTrees;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -94,7 +97,7 @@ final class ArchiveRestore {
           throw ArchiveFlags.invalid(
               "a cut-over has fenced this cluster, and etcd would start without the fence; use its successor");
         }
-        prepareForEtcd(run);
+        prepareForEtcd(run, report);
       }
       if (report.json().has("ancestor")) {
         // The source does not know by how much the revision was raised.
@@ -144,12 +147,28 @@ final class ArchiveRestore {
   }
 
   /// etcdutl rejects a directory that exists, such as that of an interrupted run.
-  private static void prepareForEtcd(ArchiveRun run) throws IOException {
+  private static void prepareForEtcd(ArchiveRun run, ArchiveReport report) throws IOException {
     String data = run.flags().values().text("data-dir");
-    new OfflineWork(run).save(Path.of(data), Path.of(data + ".db"));
+    Path snapshot = Path.of(data + ".db");
+    new OfflineWork(run).save(Path.of(data), snapshot);
+    // The source keeps the keys. Nobody can delete them there, so a refusal would leave no way on.
+    if (hasV2Keys(snapshot)) {
+      report.warn(
+          List.of(
+              "the source has keys of API v2, which etcd will not serve; to read them, restore"
+                  + " the same source for Kvorum, and start that with --enable-v2"));
+    }
     Path target = Path.of(run.flags().values().text("for-etcd"));
     if (Files.exists(target)) {
       Files.move(target, Path.of(target + "." + System.currentTimeMillis()));
+    }
+  }
+
+  private static boolean hasV2Keys(Path snapshot) throws IOException {
+    try (BackupFile file = BackupFile.open(snapshot);
+        V2Nodes.Cursor nodes = V2Nodes.of(BoltFile.open(file)).open()) {
+      boolean hasRoot = nodes.next() != null;
+      return hasRoot && nodes.next() != null;
     }
   }
 }
