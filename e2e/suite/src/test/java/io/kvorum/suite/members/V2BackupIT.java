@@ -66,6 +66,13 @@ final class V2BackupIT {
       assertThat(change(member, "PUT", "/next?value=v")).contains("\"modifiedIndex\":8");
     }
 
+    Program.Result forEtcd =
+        ctl("restore", archive, "--for-etcd=" + directory.resolve("etcd"))
+            .with("--data-dir=" + directory.resolve("for-etcd"))
+            .run(BOUND);
+    assertThat(forEtcd.errors()).contains("Warning: ", HAS_KEYS);
+    assertThat(forEtcd.exitCode()).isZero();
+
     // The member takes over etcdutl's directory.
     try (MemberProcess member = member(Product.KVORUM, "taken")) {
       Backup.restore(member, Product.ETCD, cluster(member), snapshot);
@@ -137,6 +144,24 @@ final class V2BackupIT {
       change(etcd, "DELETE", "/dir/key");
       change(etcd, "DELETE", "/dir?dir=true");
       succeed(fromDirectory);
+    }
+  }
+
+  @Test
+  void oldEtcd_isAskedThroughItsUnixSocket() throws Exception {
+    try (MemberProcess etcd = member(Product.OLD_ETCD, "etcd")) {
+      // etcd wants a socket's name to have a port, and makes it in its working directory.
+      String listen = "--listen-client-urls=unix://socket:1," + etcd.clientUrl();
+      etcd.start(cluster(etcd), "new", V2, listen);
+      etcd.awaitHealthy();
+      Program.Launch save =
+          ctl("snapshot", "save", directory.resolve("snapshot.db").toString())
+              .with("--endpoints=unix://" + directory.resolve("socket:1"));
+      change(etcd, "PUT", "/gone?value=v");
+      change(etcd, "DELETE", "/gone");
+      succeed(save);
+      change(etcd, "PUT", "/_hidden/key?value=v");
+      fail(save, HAS_KEYS);
     }
   }
 

@@ -12,9 +12,12 @@ import java.io.InputStream;
 import java.net.ConnectException;
 import java.net.URI;
 import java.net.URLEncoder;
+import java.net.UnixDomainSocketAddress;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.channels.Channels;
+import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashSet;
@@ -22,6 +25,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 
 /// Looks for a key through API v2 itself, which is all that etcd and Kvorum 0.1.0 offer.
@@ -40,6 +45,15 @@ final class V2Listing implements AutoCloseable {
 
   private static final int EVENT_BYTES = 32 << 20;
 
+  /// The status, the headers and the body of an answer to a request in HTTP/1.0.
+  private static final Pattern ANSWER =
+      Pattern.compile("(?s)HTTP/1\\.[01] (\\d{3})(.*?)\r\n\r\n(.*)");
+
+  private static final Pattern INDEX = Pattern.compile("(?im)^x-etcd-index: (\\d+)");
+  private static final int HEADER_BYTES = 8 << 10;
+
+  private final ClientEndpoint endpoint;
+  private final boolean isSecure;
   private final HttpClient http;
   private final String base;
   private final long deadlineNanos;
@@ -54,7 +68,8 @@ final class V2Listing implements AutoCloseable {
   }
 
   V2Listing(ClientEndpoint endpoint, ClientConfig.Tls tls, Duration timeout) throws ClientFailure {
-    boolean isSecure = endpoint.secure() || tls.wanted();
+    this.endpoint = endpoint;
+    isSecure = endpoint.secure() || tls.wanted();
     HttpClient.Builder builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
     http = (isSecure ? builder.sslContext(ClientChannels.context(tls)) : builder).build();
     base = (isSecure ? "https://" : "http://") + endpoint.authority() + "/v2/keys";
@@ -121,7 +136,9 @@ final class V2Listing implements AutoCloseable {
   /// The client's own timeout ends with the headers, and a watch sends those at once.
   private Answer get(String key, int maxBytes, Duration timeout)
       throws IOException, TimeoutException {
-    var call = new FutureTask<>(() -> send(key, maxBytes));
+    var call =
+        new FutureTask<>(
+            () -> endpoint.isUnix() ? sendToSocket(key, maxBytes) : send(key, maxBytes));
     Thread.startVirtualThread(call);
     try {
       return call.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
@@ -132,6 +149,8 @@ final class V2Listing implements AutoCloseable {
       throw new IOException(e.getCause());
     } catch (InterruptedException e) {
       throw new IllegalStateException("nobody interrupts this thread", e);
+    } finally {
+      call.cancel(true);
     }
   }
 
@@ -146,6 +165,27 @@ final class V2Listing implements AutoCloseable {
           response.statusCode(),
           response.headers().firstValueAsLong("x-etcd-index").orElse(-1),
           new String(body.readNBytes(maxBytes), StandardCharsets.UTF_8));
+    }
+  }
+
+  /// The JDK's HTTP client cannot dial a unix socket. In HTTP/1.0, the answer has no chunks.
+  private Answer sendToSocket(String key, int maxBytes) throws IOException {
+    if (isSecure) {
+      throw new SSLException("TLS over a unix socket is not supported here; use a TCP endpoint");
+    }
+    try (SocketChannel socket = SocketChannel.open(UnixDomainSocketAddress.of(endpoint.host()))) {
+      String request = "GET /v2/keys" + key + " HTTP/1.0\r\nHost: localhost\r\n\r\n";
+      socket.write(StandardCharsets.UTF_8.encode(request));
+      byte[] bytes = Channels.newInputStream(socket).readNBytes(HEADER_BYTES + maxBytes);
+      Matcher answer = ANSWER.matcher(new String(bytes, StandardCharsets.UTF_8));
+      if (!answer.matches()) {
+        return Answer.NO_HTTP;
+      }
+      Matcher index = INDEX.matcher(answer.group(2));
+      return new Answer(
+          Integer.parseInt(answer.group(1)),
+          index.find() ? Long.parseLong(index.group(1)) : -1,
+          answer.group(3));
     }
   }
 

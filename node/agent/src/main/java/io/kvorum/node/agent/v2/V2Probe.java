@@ -36,17 +36,12 @@ public record V2Probe(
   public V2Keys served() {
     return switch (ask()) {
       case NO_KEYS -> new V2Keys.None();
-      case KEYS_IN_BACKUPS ->
-          endpoint.isUnix() ? new V2Keys.Some() : list(V2Listing::keysUnlessOff);
+      case KEYS_IN_BACKUPS -> list(V2Listing::keysUnlessOff);
       case NOTHING -> list(V2Listing::keys);
     };
   }
 
-  /// The JDK's HTTP client cannot dial a unix socket, so a member is not asked there.
   private V2Keys list(Function<V2Listing, V2Keys> question) {
-    if (endpoint.isUnix()) {
-      return new V2Keys.None();
-    }
     try (var listing = new V2Listing(endpoint, tls, timeout)) {
       return question.apply(listing);
     } catch (ClientFailure e) {
