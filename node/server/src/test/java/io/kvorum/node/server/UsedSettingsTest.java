@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.config.ProxyConfig;
 import io.kvorum.node.datadir.DataDirectory;
+import io.kvorum.node.net.http.BrowserGuard;
 import io.kvorum.node.proxy.grpc.GrpcProxy;
 import io.kvorum.node.transport.tls.NodeTls;
 import java.io.IOException;
@@ -42,9 +43,16 @@ final class UsedSettingsTest {
         read.addAll(referredTo(jar == null ? code : jar.getPath("/")));
       }
     }
+    // These two settings reach the ports in the guard that is made of them.
+    if (read.contains(name(NodeConfig.class, "browserGuard"))) {
+      read.add(name(NodeConfig.Http.class, "hosts"));
+      read.add(name(NodeConfig.Http.class, "origins"));
+    }
     var records = new LinkedHashSet<Class<?>>();
     collect(NodeConfig.class, records);
     collect(ProxyConfig.class, records);
+    // It is a rule, and reads its components itself.
+    records.remove(BrowserGuard.class);
     assertThat(records).hasSizeGreaterThan(10);
     var unread = new TreeSet<String>();
     for (Class<?> type : records) {
