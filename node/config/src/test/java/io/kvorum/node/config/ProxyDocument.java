@@ -22,6 +22,7 @@ final class ProxyDocument {
       ```
 
       - When a member is lost, watches resume on another one. Other calls in flight fail with `Unavailable`.
+      - It avoids [a stalled member](failures.md#a-stalled-member), unless all are stalled.
       - It stays with its cluster when another one answers at a member's old address, [with a few exceptions](limits.md#reused-addresses). After a restore or a cut-over it [follows the new cluster](../design/proxies-and-tools.md#reused-addresses-and-late-dns).
       - Users must log in with passwords, because members see only the proxy's certificate and not the client's. That certificate must have no common name, or members would take it as the user of every client that does not log in.
       - `--namespace` puts a prefix before all keys, locks and elections. It is no security boundary: calls about roles, compactions, leases and backups still act on the whole store.
