@@ -8,7 +8,7 @@ metadata:
     app.kubernetes.io/name: kvorum
     app.kubernetes.io/component: operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   replicas: 1
   selector:
@@ -21,7 +21,7 @@ spec:
         app.kubernetes.io/name: kvorum
         app.kubernetes.io/component: operator
         app.kubernetes.io/instance: "kvorum"
-        app.kubernetes.io/version: "0.1.0"
+        app.kubernetes.io/version: "0.2.0"
     spec:
       serviceAccountName: "kvorum-operator"
       tolerations:
@@ -39,7 +39,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: "ghcr.io/kvorum/operator:0.1.0"
+          image: "ghcr.io/kvorum/operator:0.2.0"
           imagePullPolicy: "IfNotPresent"
           args:
             - --health-address=0.0.0.0:8080

@@ -8,7 +8,7 @@ metadata:
     app.kubernetes.io/name: kvorum
     app.kubernetes.io/component: operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -18,7 +18,7 @@ metadata:
     app.kubernetes.io/name: kvorum
     app.kubernetes.io/component: operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 rules:
   # StoreClusters: the operator writes their status and manages the finalizer for their volumes.
   - apiGroups: [kvorum.io]
@@ -112,7 +112,7 @@ metadata:
     app.kubernetes.io/name: kvorum
     app.kubernetes.io/component: operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [kvorum.io]
@@ -127,7 +127,7 @@ metadata:
     app.kubernetes.io/name: kvorum
     app.kubernetes.io/component: operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
   # The `edit` role can already create Pods and read Secrets, so this is no privilege escalation.
@@ -146,7 +146,7 @@ metadata:
     app.kubernetes.io/name: kvorum
     app.kubernetes.io/component: operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -165,7 +165,7 @@ metadata:
     app.kubernetes.io/name: kvorum
     app.kubernetes.io/component: operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 rules:
   # The leader election Lease. It is renewed with patch and released with update.
   - apiGroups: [coordination.k8s.io]
@@ -185,7 +185,7 @@ metadata:
     app.kubernetes.io/name: kvorum
     app.kubernetes.io/component: operator
     app.kubernetes.io/instance: "kvorum"
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

@@ -4,7 +4,7 @@
 requireZones: true    # one member in each of three zones, so that any zone may fail
 
 spec:
-  version: 0.1.0
+  version: 0.2.0
   replicas: 3
   resources:
     requests: {cpu: "1", memory: 2Gi}

@@ -5,7 +5,7 @@ kind: StoreCluster
 metadata:
   name: orders
 spec:
-  version: 0.1.0
+  version: 0.2.0
   replicas: 3
   resources:
     requests: {cpu: "1", memory: 2Gi}

@@ -2,8 +2,8 @@ apiVersion: v2
 name: kvorum-cluster
 description: One cluster of the etcd-compatible store Kvorum. It needs the operator, which the chart kvorum installs.
 type: application
-version: 0.1.0
-appVersion: 0.1.0
+version: 0.2.0
+appVersion: 0.2.0
 keywords: [etcd, key-value]
 kubeVersion: ">=1.30.0-0"
 home: https://github.com/kvorum/kvorum
@@ -17,5 +17,5 @@ annotations:
     - {name: support, url: "https://github.com/kvorum/kvorum/issues"}
   artifacthub.io/images: |
     - name: store
-      image: ghcr.io/kvorum/store:0.1.0
+      image: ghcr.io/kvorum/store:0.2.0
       platforms: [linux/amd64, linux/arm64]

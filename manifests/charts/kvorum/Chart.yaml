@@ -2,8 +2,8 @@ apiVersion: v2
 name: kvorum
 description: The Kvorum operator. It runs clusters of an etcd-compatible key-value store.
 type: application
-version: 0.1.0
-appVersion: 0.1.0
+version: 0.2.0
+appVersion: 0.2.0
 keywords: [etcd, key-value, operator]
 kubeVersion: ">=1.30.0-0"
 home: https://github.com/kvorum/kvorum
@@ -17,10 +17,10 @@ annotations:
     - {name: support, url: "https://github.com/kvorum/kvorum/issues"}
   artifacthub.io/images: |
     - name: store
-      image: ghcr.io/kvorum/store:0.1.0
+      image: ghcr.io/kvorum/store:0.2.0
       platforms: [linux/amd64, linux/arm64]
     - name: operator
-      image: ghcr.io/kvorum/operator:0.1.0
+      image: ghcr.io/kvorum/operator:0.2.0
       platforms: [linux/amd64, linux/arm64]
   artifacthub.io/operator: "true"
   artifacthub.io/operatorCapabilities: Deep Insights

@@ -1796,7 +1796,7 @@ spec:
                     != self.client.issuerRef.kind || self.peer.issuerRef.group !=
                     self.client.issuerRef.group'
               version:
-                default: 0.1.0
+                default: 0.2.0
                 description: Version of the store, which is the tag of its image.
                   A new cluster gets the operator's version, and keeps it until you
                   change this field.

@@ -7,7 +7,7 @@ public final class Api {
   public static final String VERSION = "v1beta1";
 
   /// The version of the store that a new cluster gets. It is the project's version.
-  public static final String STORE_VERSION = "0.1.0";
+  public static final String STORE_VERSION = "0.2.0";
 
   /// The annotation in which a StoreOperation or StoreBackup keeps a copy of its status.
   public static final String SAVED_STATUS = "kvorum.io/saved-status";

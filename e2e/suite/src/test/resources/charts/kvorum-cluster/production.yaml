@@ -3,7 +3,7 @@ name: orders
 annotations: {helm.sh/resource-policy: keep}
 spec:
   replicas: 5
-  version: 0.1.0
+  version: 0.2.0
   tls: {client: {source: Operator}}
   storage: {size: 100Gi}
 networkPolicy:

@@ -46,7 +46,7 @@ final class PluginPageTest {
   private static final Pattern EXAMPLE =
       Pattern.compile("(<!-- (?<name>[a-z -]+) -->\n```text\n\\$ .*\n)(?s:.*?)```");
 
-  private static final String THREE = "replicas: 3, version: 0.1.0";
+  private static final String THREE = "replicas: 3, version: 0.2.0";
   private static final String MANUAL = THREE + ", failurePolicy: {mode: Manual}";
 
   private static final String WINDOW =
@@ -71,20 +71,20 @@ final class PluginPageTest {
           Map.entry(
               "plan window",
               () ->
-                  new Demo("replicas: 1, version: 0.1.0" + WINDOW)
-                      .plan("replicas: 1, version: 0.2.0" + WINDOW)),
+                  new Demo("replicas: 1, version: 0.2.0" + WINDOW)
+                      .plan("replicas: 1, version: 0.3.0" + WINDOW)),
           Map.entry("restore", RestoreViewTest::example),
-          Map.entry("plan grow", () -> new Demo(THREE).plan("replicas: 5, version: 0.1.0")),
-          Map.entry("plan upgrade", () -> new Demo(THREE).plan("replicas: 3, version: 0.2.0")),
+          Map.entry("plan grow", () -> new Demo(THREE).plan("replicas: 5, version: 0.2.0")),
+          Map.entry("plan upgrade", () -> new Demo(THREE).plan("replicas: 3, version: 0.3.0")),
           Map.entry("plan move", () -> new Demo(THREE).planNewPool()),
-          Map.entry("plan shrink", () -> new Demo(THREE).plan("replicas: 1, version: 0.1.0")),
+          Map.entry("plan shrink", () -> new Demo(THREE).plan("replicas: 1, version: 0.2.0")),
           Map.entry(
               "plan repair first",
               () ->
                   new Demo(THREE)
                       .loseNodeOf("demo-3")
                       .after(60)
-                      .plan("replicas: 4, version: 0.1.0")),
+                      .plan("replicas: 4, version: 0.2.0")),
           Map.entry(
               "plan no quorum",
               () ->
@@ -92,7 +92,7 @@ final class PluginPageTest {
                       .loseNodeOf("demo-2")
                       .loseNodeOf("demo-3")
                       .after(90)
-                      .plan("replicas: 1, version: 0.1.0")));
+                      .plan("replicas: 1, version: 0.2.0")));
 
   @Test
   void page_showsWhatThePluginPrints() throws IOException {
@@ -129,7 +129,7 @@ final class PluginPageTest {
 
   @Test
   void restartOfTheOnlyMember_asksForNoRepair() {
-    String one = "replicas: 1, version: 0.1.0";
+    String one = "replicas: 1, version: 0.2.0";
     Demo demo = new Demo(THREE).edit(one).after(60);
 
     assertThat(demo.edit(one + ", config: {maxTxnOps: 256}").after(1).status())
