@@ -1,6 +1,9 @@
 # Gets the programs that tests need and that the machine lacks. They are unpacked into a cache, so nothing is installed and
 # no root is needed. Sourced by test.sh, the benchmarks and the manual's build.
 
+# shellcheck source=e2e/releases/build.sh
+. "$root/e2e/releases/build.sh"
+
 tool_cache=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/kvorum/tools
 # Debian has dnsmasq in /usr/sbin, which is not on every PATH.
 export PATH=$PATH:/usr/sbin:$tool_cache/debian/usr/bin:$tool_cache/debian/usr/sbin:$tool_cache/debian/bin:$tool_cache/debian/sbin
@@ -19,6 +22,7 @@ get_all_tools() {
   get_python_clients || printf 'kvorum: cannot install the Python clients of etcd\n' >&2
   get_node_client || printf 'kvorum: cannot install the Node client of etcd\n' >&2
   get_azurite || printf 'kvorum: cannot install Azurite\n' >&2
+  build_last_release || printf 'kvorum: cannot build the last release\n' >&2
 }
 
 # A program that cannot be had is named, and its tests are skipped later.

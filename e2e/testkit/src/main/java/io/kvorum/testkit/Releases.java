@@ -1,6 +1,7 @@
 package io.kvorum.testkit;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -16,6 +17,31 @@ public final class Releases {
   public static final int NEXT_LEVEL = 2;
 
   private Releases() {}
+
+  /// A release's checkout, with its programs and its Debian package built.
+  public record Release(String version, Path directory) {
+    /// One of its programs, started through its own launcher.
+    public Program.Launch kvorum(String... arguments) {
+      return Program.command(directory.resolve("kvorum").toString())
+          .with(arguments)
+          .environment("KVORUM_BUILD", "skip");
+    }
+  }
+
+  /// The last release, which `./kvorum test` builds from Git's history. Skips the test if it could
+  /// not. With `CI=true` the test fails instead.
+  public static Release last() {
+    Path link = ProjectRoot.find().resolve("target/tools/last-release");
+    if (!Files.isDirectory(link)) {
+      Program.skipTest("the last release is not built; ./kvorum test --prepare builds it");
+    }
+    try {
+      Path directory = link.toRealPath();
+      return new Release(Files.readString(directory.resolve("built")).strip(), directory);
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot read the build of the last release, " + link, e);
+    }
+  }
 
   /// The directory of each release.
   public static List<Path> kept() throws IOException {
