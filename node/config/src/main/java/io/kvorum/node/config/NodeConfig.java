@@ -162,8 +162,8 @@ public record NodeConfig(
       Retention retention,
       int maxFeatureLevel) {
     /// Lowers [#maxRequestBytes] to what fits in a member that is alone.
-    public int admittedRequestBytes() {
-      return (int) Math.min(maxRequestBytes, RequestLimit.OF_PROCESS.aloneBytes());
+    public int admittedRequestBytes(RequestLimit fitting) {
+      return (int) Math.min(maxRequestBytes, fitting.aloneBytes());
     }
   }
 

@@ -35,6 +35,7 @@ public final class StateHolder {
 
   private final StateDirectory directory;
   private final StoreSettings settings;
+  private final long applyBytes;
   private final Consumer<StoreFailure> onFailure;
   private final List<Opened> replaced = new ArrayList<>();
   private volatile Opened current;
@@ -44,7 +45,14 @@ public final class StateHolder {
   /// @param id differs each time, because RocksDB may reuse the names of files after a crash
   public record Opened(long id, Path path, RocksStore store, KvStateMachine kv) {}
 
+  /// For an offline command, which has the heap of its process to itself.
   public StateHolder(Path directory, StoreSettings settings, Consumer<StoreFailure> onFailure) {
+    this(directory, settings, HeapBudget.ofProcess(), onFailure);
+  }
+
+  public StateHolder(
+      Path directory, StoreSettings settings, HeapBudget heap, Consumer<StoreFailure> onFailure) {
+    this.applyBytes = heap.applyBytes();
     this.directory = new StateDirectory(directory);
     this.settings = settings.withMaxOpenFiles(OpenFiles.ofProcess().share());
     this.onFailure = onFailure;
@@ -52,9 +60,8 @@ public final class StateHolder {
         open(this.directory.newest(), onFailure, store -> load(store, settings.recentBytes()));
   }
 
-  private static KvStateMachine load(KvStore store, int cacheBytes) {
-    return KvStateMachine.open(
-        store, ApplyBounds.within(HeapBudget.OF_PROCESS.applyBytes(), cacheBytes));
+  private KvStateMachine load(KvStore store, int cacheBytes) {
+    return KvStateMachine.open(store, ApplyBounds.within(applyBytes, cacheBytes));
   }
 
   private Opened open(

@@ -43,7 +43,7 @@ public final class Main {
 
   /// After a peak, the pools of Netty and gRPC hold tens of megabytes that a small process lacks.
   private static void maybePoolNoBuffers() {
-    if (HeapBudget.OF_PROCESS.heapBytes() < SMALL_HEAP_BYTES) {
+    if (HeapBudget.ofProcess().heapBytes() < SMALL_HEAP_BYTES) {
       System.getProperties().putIfAbsent("io.grpc.netty.useCustomAllocator", "false");
       System.getProperties().putIfAbsent("io.netty.allocator.type", "unpooled");
     }

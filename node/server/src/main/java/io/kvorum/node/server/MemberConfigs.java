@@ -9,6 +9,7 @@ import io.kvorum.node.datadir.InitialCluster;
 import io.kvorum.node.datadir.NamedMember;
 import io.kvorum.node.server.cluster.bootstrap.Bootstrap;
 import io.kvorum.node.server.config.MemberConfig;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.port.Listener;
 import io.kvorum.node.transport.tls.NodeTls;
 import java.net.URI;
@@ -21,12 +22,14 @@ final class MemberConfigs {
   private MemberConfigs() {}
 
   static MemberConfig of(
+      Machine machine,
       NodeConfig config,
       Bootstrap.Decision decision,
       DataDirectory.Directories directories,
       MemberConfig.Peers peers,
       NodeTls tls) {
     return new MemberConfig(
+        machine,
         decision.identity(),
         decision.bootstrapMode(),
         listedMembers(config.cluster()),

@@ -13,7 +13,6 @@ import io.kvorum.node.datadir.DataDirectory;
 import io.kvorum.node.datadir.StopReason;
 import io.kvorum.node.datadir.StopReasons;
 import io.kvorum.node.net.limits.HeapBudget;
-import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.proxy.v2.ClusterFile;
 import io.kvorum.node.proxy.v2.V2MemberLookup;
 import io.kvorum.node.proxy.v2.V2Proxy;
@@ -29,6 +28,8 @@ import io.kvorum.node.server.member.Member;
 import io.kvorum.node.server.pipeline.MemberEvents;
 import io.kvorum.node.server.takeover.Takeover;
 import io.kvorum.node.transport.limits.Flow;
+import io.kvorum.node.transport.limits.Machine;
+import io.kvorum.node.transport.logging.Protections;
 import io.kvorum.node.transport.logging.RateLimitedLog;
 import io.kvorum.node.transport.port.EarlySockets;
 import io.kvorum.node.transport.port.EventLoops;
@@ -43,6 +44,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -60,6 +62,8 @@ final class Node {
   private static final int MAX_SLOW_READ_LINES = 20;
 
   private final NodeConfig config;
+  private final Machine machine;
+  private final Function<StartFailure, ExitCode> reasons;
   private final Member.Start start;
   private final ClusterProbe probe;
   private final CompletableFuture<End> end = new CompletableFuture<>();
@@ -74,9 +78,19 @@ final class Node {
     record Asked(int signal) implements End {}
 
     record Stopped(StopReason reason) implements End {}
+
+    record Aborted() implements End {}
   }
 
-  Node(NodeConfig config, Member.Start start, ClusterProbe probe) {
+  /// @param reasons is told at once why the run fails, and returns the exit code
+  Node(
+      NodeConfig config,
+      Machine machine,
+      Member.Start start,
+      ClusterProbe probe,
+      Function<StartFailure, ExitCode> reasons) {
+    this.machine = machine;
+    this.reasons = reasons;
     this.config = config;
     this.start = start;
     this.probe = probe;
@@ -85,6 +99,11 @@ final class Node {
   /// Requests a graceful stop. Returns false if the run is already stopping.
   boolean stop(int signal) {
     return end.complete(new End.Asked(signal));
+  }
+
+  /// Ends the run without a handover or a flush, as a kill ends a process.
+  void abort() {
+    end.complete(new End.Aborted());
   }
 
   /// Whether the node is still starting, perhaps waiting for discovery. It serves no clients yet,
@@ -112,10 +131,10 @@ final class Node {
           ? runMember()
           : forward(initialMembers());
     } catch (IOException e) {
-      return ProcessExit.logReason(
+      return reasons.apply(
           StartFailure.ofDisk("cannot use the data directory " + config.dataDirectory(), e));
     } catch (RuntimeException | Error e) {
-      return ProcessExit.logReason(StopReasons.ofDefect(e));
+      return reasons.apply(StopReasons.ofDefect(e));
     }
   }
 
@@ -202,6 +221,7 @@ final class Node {
           yield ExitCode.GRACEFUL;
         }
         case End.Stopped(StopReason reason) -> exitCode(reason);
+        case End.Aborted() -> ExitCode.FATAL;
       };
     }
   }
@@ -228,15 +248,15 @@ final class Node {
     for (ConfigNotice notice : notices) {
       (notice.warning() ? log.atWarn() : log.atInfo()).log(notice.text());
     }
-    long admitted = RequestLimit.OF_PROCESS.replicatedBytes();
+    long admitted = machine.requests().replicatedBytes();
     if (admitted < config.limits().maxRequestBytes()) {
       log.warn(
           "--max-request-bytes is lowered to {}, the most that this member can replicate ({} while it is alone); a higher memory limit allows more, up to 60 MiB",
           admitted,
-          config.limits().admittedRequestBytes());
+          config.limits().admittedRequestBytes(machine.requests()));
     }
     long shortfall =
-        HeapBudget.OF_PROCESS.shortfallBytes(Math.min(admitted, config.limits().maxRequestBytes()));
+        machine.heap().shortfallBytes(Math.min(admitted, config.limits().maxRequestBytes()));
     if (shortfall > 0) {
       log.warn(
           "the heap is {} MiB too small for all that this member may hold at once; raise the memory limit, or -Xmx if you have set it",
@@ -257,11 +277,13 @@ final class Node {
       throws IOException {
     NodeTls tls = NodeTls.load(config);
     var metrics =
-        new MemberMetrics(config.extensiveMetrics(), config.comparisons(), config.dataDirectory());
+        new MemberMetrics(
+            machine, config.extensiveMetrics(), config.comparisons(), config.dataDirectory());
     MemberConfig.Peers peers = MemberConfigs.peers(config, tls);
-    try (EventLoops loops = EventLoops.startSharing("client-io");
-        var port = new PeerPort(peers, config.limits().maxRequestBytes(), loops.shared())) {
-      var listeners = new ClientPorts(config, loops, metrics, tls.clients(), early);
+    try (EventLoops loops = EventLoops.startSharing("client-io", machine.cpus());
+        var port =
+            new PeerPort(machine, peers, config.limits().maxRequestBytes(), loops.shared())) {
+      var listeners = new ClientPorts(machine, config, loops, metrics, tls.clients(), early);
       listeners.secureAdminPort(tls.admin());
       listeners.requirePortsFree();
       Bootstrap.Decision decision = decide(directory, new BootstrapPeers(tls, port));
@@ -269,7 +291,7 @@ final class Node {
       try {
         member =
             start.start(
-                MemberConfigs.of(config, decision, directory.directories(), peers, tls),
+                MemberConfigs.of(machine, config, decision, directory.directories(), peers, tls),
                 port,
                 new RecordingListeners(listeners, directory),
                 new Events(directory, damage, metrics));
@@ -289,14 +311,17 @@ final class Node {
         fail(taken);
       }
       ExitCode code;
-      try (var _ =
-          WarmUp.begin(
-              config.warmUp(), member.status(), scratch -> new Node(scratch, start, probe))) {
+      try (var _ = WarmUp.begin(config.warmUp(), machine.heap(), member.status(), this::scratch)) {
         code = await(member);
       }
       listeners.close(0);
       return code;
     }
+  }
+
+  private Node scratch(NodeConfig flags) {
+    var own = new Machine(machine.heap(), machine.cpus(), machine.clock(), new Protections());
+    return new Node(flags, own, start, probe, _ -> ExitCode.FATAL);
   }
 
   /// Decides this member's identity and records it in the data directory.
@@ -332,6 +357,9 @@ final class Node {
     @Override
     public ClusterProbe.Answer ask(
         List<URI> peerUrls, long deadlineMillis, Predicate<ClusterProbe.Answer> isWanted) {
+      if (end.getNow(null) instanceof End.Aborted) {
+        throw StartFailure.configuration("the member was stopped before it had found its cluster");
+      }
       return probe.ask(peerUrls, tls.peers(), deadlineMillis, isWanted);
     }
   }
@@ -352,6 +380,10 @@ final class Node {
         member.close(false);
         yield code;
       }
+      case End.Aborted() -> {
+        member.close(false);
+        yield ExitCode.FATAL;
+      }
     };
   }
 
@@ -361,7 +393,7 @@ final class Node {
   }
 
   private ExitCode exitCode(StopReason reason) {
-    return isScratch ? ExitCode.FATAL : ProcessExit.logReason(StopReasons.explain(reason));
+    return reasons.apply(StopReasons.explain(reason));
   }
 
   /// Handles the member's events: durations for the metrics, and its stop.

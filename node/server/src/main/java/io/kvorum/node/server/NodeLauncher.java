@@ -9,6 +9,7 @@ import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.net.process.Signals;
 import io.kvorum.node.server.cluster.peer.ClusterProbe;
 import io.kvorum.node.server.member.Member;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.logging.Logs;
 import io.kvorum.node.transport.process.ProcessExit;
 import java.net.DatagramSocket;
@@ -56,7 +57,7 @@ final class NodeLauncher {
 
   private ExitCode run(NodeConfig config, List<ConfigNotice> notices) {
     Logs.configure(config.logging());
-    var node = new Node(config, start, probe);
+    var node = new Node(config, Machine.ofProcess(), start, probe, ProcessExit::logReason);
     Signals.listen(signal -> onSignal(node, signal));
     ProcessExit.onUncaught(failure -> {
       // A failure of the warm-up's scratch cluster must not stop the member.

@@ -71,11 +71,12 @@ final class WarmUp implements AutoCloseable {
 
   /// Begins in the background, unless the limit is zero or this JVM has no memory, CPU or compiler
   /// for it. With less than one CPU it would starve the real member, and still compile little.
-  static WarmUp begin(Duration limit, LocalStatus member, Function<NodeConfig, Node> nodes) {
+  static WarmUp begin(
+      Duration limit, HeapBudget heap, LocalStatus member, Function<NodeConfig, Node> nodes) {
     var warmUp = new WarmUp(member, nodes);
     if (limit.isPositive()
         && !CpuLimit.OF_PROCESS.isBelowOneCpu()
-        && HeapBudget.OF_PROCESS.heapBytes() >= MIN_HEAP_BYTES
+        && heap.heapBytes() >= MIN_HEAP_BYTES
         && ManagementFactory.getCompilationMXBean() != null) {
       member.counters().warmingUp.increment();
       var _ =

@@ -39,6 +39,7 @@ import io.kvorum.node.transport.http.HttpCall;
 import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.Flow;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.rpc.CallScope;
 import io.kvorum.node.transport.rpc.ClientIdentity;
 import io.kvorum.testkit.Await;
@@ -249,7 +250,8 @@ public final class LocalCluster implements AutoCloseable {
       listeners = opened;
       try {
         MemberConfig config = config(bootstrapMode);
-        var port = new PeerPort(config.peers(), config.limits().maxRequestBytes());
+        var port =
+            new PeerPort(Machine.ofProcess(), config.peers(), config.limits().maxRequestBytes());
         member = RunningMember.START.start(config, port, opened, new Events(stopped));
       } catch (IOException failure) {
         throw new UncheckedIOException(failure);
@@ -275,6 +277,7 @@ public final class LocalCluster implements AutoCloseable {
               Files.createDirectories(home.resolve("state")),
               Files.createDirectories(home.resolve("received")));
       return new MemberConfig(
+          Machine.ofProcess(),
           new MemberConfig.Identity(CLUSTER_ID, id, name),
           bootstrapMode,
           List.of(),
@@ -395,7 +398,7 @@ public final class LocalCluster implements AutoCloseable {
 
   /// A plain gRPC server.
   private static final class TestListeners implements ClientListeners {
-    private final ClientMemory memory = ClientMemory.ofHeap();
+    private final ClientMemory memory = ClientMemory.ofHeap(Machine.ofProcess());
     private final InetSocketAddress address;
     private volatile @Nullable Server server;
     private volatile List<ServerServiceDefinition> services = List.of();

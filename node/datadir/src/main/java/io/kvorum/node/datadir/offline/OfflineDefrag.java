@@ -25,7 +25,7 @@ public final class OfflineDefrag {
       progress.begin("defragmenting");
       var state =
           new StateHolder(
-              directory, StoreSettings.forHeap(HeapBudget.OF_PROCESS.heapBytes()), _ -> {});
+              directory, StoreSettings.forHeap(HeapBudget.ofProcess().heapBytes()), _ -> {});
       try {
         state.current().store().defragment();
       } finally {

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /// @param view the state after the last entry
 /// @param appliedIndex the last entry in the state on disk
 record ReplayedMember(ReadView view, HardState hardState, long appliedIndex) {
-  private static final long HEAP_BYTES = HeapBudget.OF_PROCESS.heapBytes();
+  private static final long HEAP_BYTES = HeapBudget.ofProcess().heapBytes();
 
   /// Where to read a member from.
   ///
@@ -78,7 +78,7 @@ record ReplayedMember(ReadView view, HardState hardState, long appliedIndex) {
   private static ReplayedMember replay(
       Source source, RocksStore store, @Nullable LogPosition installed, OfflineProgress progress) {
     KvStateMachine kv =
-        KvStateMachine.open(store, ApplyBounds.within(HeapBudget.OF_PROCESS.applyBytes(), 0));
+        KvStateMachine.open(store, ApplyBounds.within(HeapBudget.ofProcess().applyBytes(), 0));
     var applied = new LogPosition(kv.appliedTerm(), kv.appliedIndex());
     EntryApplier applier;
     try (ReadView view = kv.view()) {

@@ -165,7 +165,7 @@ public final class Restore {
   private RestoreResult createState(BackupContents file, Path directory) {
     var holder =
         new StateHolder(
-            directory, StoreSettings.forHeap(HeapBudget.OF_PROCESS.heapBytes()), _ -> {});
+            directory, StoreSettings.forHeap(HeapBudget.ofProcess().heapBytes()), _ -> {});
     try {
       RocksStore store = holder.current().store();
       RestoreResult result = fill(file, store);

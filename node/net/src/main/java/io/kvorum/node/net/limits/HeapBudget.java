@@ -10,8 +10,6 @@ import java.util.stream.Stream;
 /// calls keep a third of it, and large work runs one piece at a time. Its row is that third, so the
 /// sum covers neither that piece nor leases and watchers, which do not yield.
 public record HeapBudget(long heapBytes) {
-  public static final HeapBudget OF_PROCESS = new HeapBudget(Runtime.getRuntime().maxMemory());
-
   /// The smallest memory limit with which members are tested under overload. The manual names it
   /// too.
   public static final long MIN_MEMORY_MEGABYTES = 256;
@@ -37,6 +35,11 @@ public record HeapBudget(long heapBytes) {
 
   /// The index of a log in memory takes one byte for this many on disk.
   private static final long LOG_BYTES_PER_INDEX_BYTE = 640;
+
+  /// The whole heap of this JVM. A member takes its budget from its `Machine` instead.
+  public static HeapBudget ofProcess() {
+    return new HeapBudget(Runtime.getRuntime().maxMemory());
+  }
 
   /// The rows of the budget.
   enum Holder {

@@ -28,6 +28,9 @@ public final class HeapGrowth {
 
   private static final int LONGEST_WAIT = 16 * FIRST_WAIT;
 
+  private static final long FULL_BYTES =
+      HeapBudget.ofProcess().heapBytes() - HeapBudget.ofProcess().collectorBytes();
+
   private final long step;
   private final LongSupplier size;
   private final LongSupplier answers;
@@ -63,14 +66,14 @@ public final class HeapGrowth {
   /// Whether the last collections have left seven eighths of this process's heap in use.
   public static boolean isNearlyFull() {
     Runtime heap = Runtime.getRuntime();
-    long limit = HeapBudget.OF_PROCESS.heapBytes() - HeapBudget.OF_PROCESS.collectorBytes();
-    return heap.totalMemory() - heap.freeMemory() > limit
+
+    return heap.totalMemory() - heap.freeMemory() > FULL_BYTES
         && ManagementFactory.getMemoryPoolMXBeans().stream()
                 .map(MemoryPoolMXBean::getCollectionUsage)
                 .filter(Objects::nonNull)
                 .mapToLong(MemoryUsage::getUsed)
                 .sum()
-            > limit;
+            > FULL_BYTES;
   }
 
   /// Checks the heap size. Call it about once a second.

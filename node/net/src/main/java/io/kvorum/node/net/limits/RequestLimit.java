@@ -3,8 +3,6 @@ package io.kvorum.node.net.limits;
 /// The largest request that a member with this heap can take. A larger entry could end it at every
 /// start.
 public record RequestLimit(long heapBytes) {
-  public static final RequestLimit OF_PROCESS = new RequestLimit(HeapBudget.OF_PROCESS.heapBytes());
-
   /// An entry must fit in the queue to another member, or the log cannot be replicated.
   public static final long MAX_BYTES = 60 << 20;
 

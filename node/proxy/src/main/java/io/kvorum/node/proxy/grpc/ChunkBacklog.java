@@ -41,7 +41,9 @@ final class ChunkBacklog {
   private void stalled() {
     mayStall = mayStall || stallPermits.tryAcquire();
     if (!mayStall) {
-      Protection.SLOW_CLIENT.record(client, "it has stopped reading a response");
+      client
+          .protections()
+          .record(Protection.SLOW_CLIENT, client, "it has stopped reading a response");
       breakOff.run();
     }
   }

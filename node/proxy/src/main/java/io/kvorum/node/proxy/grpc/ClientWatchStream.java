@@ -174,7 +174,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   private void create(WatchCreateRequest request) {
     var watch = new ClientWatch(this, identity, request);
     if (!shared.maybeAdmit(watch, watchBytes)) {
-      Protection.WATCHERS.record(connection, "a watch is rejected");
+      connection.protections().record(Protection.WATCHERS, connection, "a watch is rejected");
       inTurn(new Asked.Rejection());
       return;
     }

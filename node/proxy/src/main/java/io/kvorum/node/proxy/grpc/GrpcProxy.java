@@ -9,6 +9,7 @@ import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proxy.endpoints.ClientEndpoints;
 import io.kvorum.node.proxy.endpoints.ClientEndpoints.Preferred;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.port.EventLoops;
 import io.kvorum.node.transport.port.Listener;
 import io.kvorum.node.transport.port.Ports;
@@ -40,6 +41,7 @@ public final class GrpcProxy implements AutoCloseable {
   private final List<Runnable> companions = new ArrayList<>();
 
   GrpcProxy(ProxyConfig.GrpcProxy config, LongSupplier nanoTime, long heapBytes) {
+    Machine machine = Machine.ofProcess();
     ServerTls tls = listeningTls(config);
     List<Endpoint> endpoints =
         ClientEndpoints.find(config.members(), config.dialling().tls().authorities()).stream()
@@ -48,13 +50,14 @@ public final class GrpcProxy implements AutoCloseable {
     this.upstream = Upstream.open(endpoints, config.dialling(), loops);
     var heap = new ProxyHeap(heapBytes);
     var cache = new RangeCache(nanoTime, heap.forBuffer());
-    var metrics = new ProxyMetrics(cache::size);
+    var metrics = new ProxyMetrics(machine, cache::size);
     Namespace namespace = Namespace.of(config.namespace());
     var dependencies =
         new MemberWatchStream.Dependencies(
             upstream.channel(), loops.group().next(), namespace, heap, metrics, nanoTime);
     this.ports =
         new Ports(
+            machine,
             loops,
             metrics.grpc(),
             tls,

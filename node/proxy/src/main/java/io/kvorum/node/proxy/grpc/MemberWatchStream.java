@@ -97,7 +97,9 @@ final class MemberWatchStream {
             .members()
             .newCall(
                 WatchGrpc.getWatchMethod().toBuilder(
-                        RawMessage.MARSHALLER, new WatchReplyReader(namespace, dependencies.heap()))
+                        RawMessage.MARSHALLER,
+                        new WatchReplyReader(
+                            namespace, dependencies.heap(), dependencies.metrics().protections))
                     .build(),
                 CallOptions.DEFAULT.withExecutor(dependencies.hub()));
     call.start(new Answers(), identity.headers());

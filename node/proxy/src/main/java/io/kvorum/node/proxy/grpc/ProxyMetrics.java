@@ -1,6 +1,8 @@
 package io.kvorum.node.proxy.grpc;
 
 import io.kvorum.node.transport.http.HttpAnswer;
+import io.kvorum.node.transport.limits.Machine;
+import io.kvorum.node.transport.logging.Protections;
 import io.kvorum.node.transport.metrics.GrpcMetrics;
 import io.kvorum.node.transport.metrics.MetricsEndpoint;
 import io.kvorum.node.transport.metrics.MetricsText;
@@ -17,7 +19,9 @@ public final class ProxyMetrics implements MetricsText {
 
   private final PrometheusRegistry registry = new PrometheusRegistry();
   private final MetricsEndpoint page = new MetricsEndpoint(registry);
-  private final GrpcMetrics grpc = new GrpcMetrics(registry, false);
+  private final GrpcMetrics grpc;
+
+  public final Protections protections;
 
   /// Open client watches.
   public final LongAdder watchers = new LongAdder();
@@ -40,7 +44,9 @@ public final class ProxyMetrics implements MetricsText {
   public final LongAdder renewalsSent = new LongAdder();
 
   /// @param cachedKeys the number of cached responses
-  public ProxyMetrics(DoubleSupplier cachedKeys) {
+  public ProxyMetrics(Machine machine, DoubleSupplier cachedKeys) {
+    protections = machine.protections();
+    grpc = new GrpcMetrics(registry, false, protections);
     gauge(
         "etcd_grpc_proxy_watchers_coalescing_total",
         "Client watches that share a watch on a member.",
@@ -60,7 +66,7 @@ public final class ProxyMetrics implements MetricsText {
         renewalsAsked);
     counter(
         "kvorum_grpc_proxy_renewals_sent_total", "Lease renewals sent to members.", renewalsSent);
-    ProcessMetrics.register(registry);
+    ProcessMetrics.register(registry, machine);
   }
 
   /// The metrics that the gRPC server updates.

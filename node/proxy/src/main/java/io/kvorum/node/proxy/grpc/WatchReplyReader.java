@@ -9,6 +9,7 @@ import io.grpc.MethodDescriptor;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.mvcc.Event;
 import io.kvorum.node.transport.logging.Protection;
+import io.kvorum.node.transport.logging.Protections;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -16,7 +17,7 @@ import java.io.UncheckedIOException;
 
 /// Parses a member's watch responses from the network's buffers. One that does not fit into the
 /// heap becomes the cancellation of its watch, so that the other watches of the stream go on.
-record WatchReplyReader(Namespace namespace, ProxyHeap heap)
+record WatchReplyReader(Namespace namespace, ProxyHeap heap, Protections protections)
     implements MethodDescriptor.Marshaller<WatchReply> {
 
   /// A response of tiny events takes this many times its size.
@@ -60,7 +61,7 @@ record WatchReplyReader(Namespace namespace, ProxyHeap heap)
     }
     response.mergeFrom(head.build().toByteString());
     if (!fits) {
-      Protection.RESPONSE_SIZE.record(null, "a revision is too large for its watch");
+      protections.record(Protection.RESPONSE_SIZE, null, "a revision is too large for its watch");
       long revision = response.getEvents(0).getKv().getModRevision();
       response
           .clearEvents()

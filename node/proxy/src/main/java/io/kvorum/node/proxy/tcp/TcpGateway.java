@@ -10,6 +10,7 @@ import io.kvorum.node.proxy.endpoints.ClientEndpoints;
 import io.kvorum.node.proxy.endpoints.ClientEndpoints.Preferred;
 import io.kvorum.node.transport.limits.TcpKeepAlive;
 import io.kvorum.node.transport.logging.Protection;
+import io.kvorum.node.transport.logging.Protections;
 import io.kvorum.node.transport.port.EventLoops;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
@@ -51,6 +52,7 @@ public final class TcpGateway implements AutoCloseable {
   /// When this much is buffered for one side, the other side is no longer read.
   private static final WriteBufferWaterMark HELD = new WriteBufferWaterMark(32 << 10, 128 << 10);
 
+  private final Protections protections = new Protections();
   private final EventLoops loops;
   private final ListenAddress own;
   private final EndpointBalancer remotes;
@@ -135,7 +137,8 @@ public final class TcpGateway implements AutoCloseable {
 
   private void accept(SocketChannel client) {
     if (connections.incrementAndGet() > MAX_CONNECTIONS) {
-      Protection.CONNECTIONS.record(client.remoteAddress(), "the gateway has too many connections");
+      protections.record(
+          Protection.CONNECTIONS, client.remoteAddress(), "the gateway has too many connections");
       var _ = client.close();
     } else {
       var arrival = new Arrival(client, new TcpRelay());
@@ -211,7 +214,8 @@ public final class TcpGateway implements AutoCloseable {
   /// Tries another member after a failed connection, unless this process is out of sockets.
   private void failed(Arrival arrival, Endpoint remote, Throwable cause, int tries) {
     if (isLocalExhaustion(cause)) {
-      Protection.CONNECTIONS.record(
+      protections.record(
+          Protection.CONNECTIONS,
           arrival.client().remoteAddress(),
           "cannot open a socket; check the limit of open files (ulimit -n): " + cause.getMessage());
       var _ = arrival.client().close();

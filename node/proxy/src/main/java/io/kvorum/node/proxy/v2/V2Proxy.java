@@ -12,6 +12,7 @@ import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.http.HttpCall;
 import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.http.HttpReply;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.limits.Upload;
 import io.kvorum.node.transport.metrics.GrpcMetrics;
@@ -102,10 +103,12 @@ public final class V2Proxy implements HttpHandler, AutoCloseable {
 
   private V2Proxy(
       NodeConfig config, List<URI> peerUrls, @Nullable ServerTls tls, V2MemberLookup.Probe probe) {
+    Machine machine = Machine.ofProcess();
     this.ports =
         new Ports(
+            machine,
             loops,
-            new GrpcMetrics(new PrometheusRegistry(), false),
+            new GrpcMetrics(new PrometheusRegistry(), false, machine.protections()),
             tls,
             new Ports.Limits(MAX_BODY_BYTES, config.calls(), false));
     this.settings = config.proxy();

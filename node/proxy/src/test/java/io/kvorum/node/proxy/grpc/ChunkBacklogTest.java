@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.ConnectionMemory;
+import io.kvorum.node.transport.limits.Machine;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 final class ChunkBacklogTest {
-  private final ClientMemory memory = new ClientMemory(16 << 20);
+  private final ClientMemory memory = new ClientMemory(Machine.ofProcess(), 16 << 20);
   private final EmbeddedChannel channel = new EmbeddedChannel();
   private final Semaphore permits = new Semaphore(1);
   private final List<String> brokenOff = new ArrayList<>();

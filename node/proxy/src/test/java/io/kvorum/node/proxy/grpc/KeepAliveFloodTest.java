@@ -11,6 +11,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
 import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.rpc.CallScope;
 import io.netty.channel.embedded.EmbeddedChannel;
 import org.jspecify.annotations.Nullable;
@@ -32,9 +33,9 @@ final class KeepAliveFloodTest {
                 hub.eventLoop(),
                 Namespace.of(""),
                 new ProxyHeap(16 << 20),
-                new ProxyMetrics(() -> 0),
+                new ProxyMetrics(Machine.ofProcess(), () -> 0),
                 () -> 0));
-    var scope = CallScope.withoutCancellation(new ClientMemory(1 << 20).own());
+    var scope = CallScope.withoutCancellation(new ClientMemory(Machine.ofProcess(), 1 << 20).own());
     for (int i = 0; i < STREAMS; i++) {
       var stream = new EndlessStream();
       scope.context().run(() -> stream.listener = proxy.startCall(stream, new Metadata()));

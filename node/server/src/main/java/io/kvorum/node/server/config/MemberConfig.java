@@ -5,6 +5,7 @@ import io.kvorum.node.config.AuthSettings;
 import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.datadir.DataDirectory;
 import io.kvorum.node.datadir.NamedMember;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.tls.PeerTls;
 import io.kvorum.node.transport.tls.ServerTls;
 import java.net.InetSocketAddress;
@@ -14,6 +15,7 @@ import java.util.Optional;
 
 /// Everything a member needs to run, already validated.
 ///
+/// @param machine what it runs on
 /// @param identity its ids and name
 /// @param bootstrapMode how it gets its first log entry
 /// @param listedMembers the members in `--initial-cluster`, which its data may contradict
@@ -29,6 +31,7 @@ import java.util.Optional;
 /// @param audit what the audit log records
 /// @param quorumProbeTls how it dials the other members' client URLs
 public record MemberConfig(
+    Machine machine,
     Identity identity,
     BootstrapMode bootstrapMode,
     List<NamedMember> listedMembers,

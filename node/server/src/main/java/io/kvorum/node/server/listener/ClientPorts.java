@@ -17,6 +17,7 @@ import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.transport.http.HttpCall;
 import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.port.ClientTimeouts;
 import io.kvorum.node.transport.port.EarlySockets;
 import io.kvorum.node.transport.port.EventLoops;
@@ -39,6 +40,7 @@ public final class ClientPorts implements ClientListeners {
 
   private static final Logger LOG = LoggerFactory.getLogger("listener");
 
+  private final Machine machine;
   private final NodeConfig config;
   private final MemberMetrics metrics;
   private final Ports ports;
@@ -47,26 +49,30 @@ public final class ClientPorts implements ClientListeners {
 
   /// @param tls null if no listener uses TLS
   public ClientPorts(
+      Machine machine,
       NodeConfig config,
       EventLoops loops,
       MemberMetrics metrics,
       @Nullable ServerTls tls,
       EarlySockets early) {
-    this(config, loops, metrics, tls, early, ClientTimeouts.USUAL);
+    this(machine, config, loops, metrics, tls, early, ClientTimeouts.USUAL);
   }
 
   ClientPorts(
+      Machine machine,
       NodeConfig config,
       EventLoops loops,
       MemberMetrics metrics,
       @Nullable ServerTls tls,
       EarlySockets early,
       ClientTimeouts timeouts) {
+    this.machine = machine;
     this.early = early;
     this.config = config;
     this.metrics = metrics;
     this.ports =
         new Ports(
+            machine,
             loops,
             metrics.grpc(),
             tls,
@@ -226,7 +232,7 @@ public final class ClientPorts implements ClientListeners {
   }
 
   private int maxMessageBytes() {
-    return config.limits().admittedRequestBytes() + Ports.GRPC_OVERHEAD_BYTES;
+    return config.limits().admittedRequestBytes(machine.requests()) + Ports.GRPC_OVERHEAD_BYTES;
   }
 
   private void listen(List<Url> urls, Ports.Content content) {

@@ -75,13 +75,14 @@ final class ApiComponents {
             raft,
             backend,
             config.limits(),
-            new SpaceGuard.Parts(storage.views, storage.disk, freeSpace, failed));
+            new SpaceGuard.Parts(
+                storage.views, storage.disk, freeSpace, config.machine().protections(), failed));
     admission =
         new WriteAdmission(
             backend,
             raft,
             local.ids,
-            config.limits().admittedRequestBytes(),
+            config.limits().admittedRequestBytes(config.machine().requests()),
             space,
             storage.views::isStandby);
     v2 =

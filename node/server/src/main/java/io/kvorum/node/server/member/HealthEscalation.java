@@ -30,7 +30,12 @@ final class HealthEscalation {
     peers.network.setProbingQuorum(healthState.needsConfirmation());
     peers.leases.setRenewing(!healthState.stuck());
     if (healthState.stuck() && !before.stuck()) {
-      Protection.LEASES_NOT_RENEWED.record("all", "this member is stuck, and renews no leases");
+      listeners
+          .memory()
+          .machine()
+          .protections()
+          .record(
+              Protection.LEASES_NOT_RENEWED, "all", "this member is stuck, and renews no leases");
     }
     if (healthState.stall().isPresent() && before.stall().isEmpty()) {
       LOG.warn("this member is stalled, and is not ready: {}", healthState.stall().get());
@@ -58,7 +63,12 @@ final class HealthEscalation {
   void perform(DrainAction action) {
     switch (action) {
       case DrainAction.GoAway _ -> {
-        Protection.DRAINED.record("all", "this member is failing, and asks clients to reconnect");
+        listeners
+            .memory()
+            .machine()
+            .protections()
+            .record(
+                Protection.DRAINED, "all", "this member is failing, and asks clients to reconnect");
         listeners.drain(0);
         local.hub.prepareResumption();
       }

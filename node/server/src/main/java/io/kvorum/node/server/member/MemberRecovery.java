@@ -17,7 +17,6 @@ import io.kvorum.node.core.replica.StateOrigin;
 import io.kvorum.node.datadir.InitialState;
 import io.kvorum.node.datadir.StateHolder;
 import io.kvorum.node.net.limits.OversizedEntries;
-import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.config.MemberConfig.BootstrapMode;
 import io.kvorum.node.storage.disk.DiskReserve;
@@ -50,10 +49,10 @@ final class MemberRecovery {
     DiskLog log = openLog(config, kv, reserve);
     try (ReadView view = kv.view()) {
       HardState hardState = alignLog(config, log.log(), stateHolder);
-      log.log().forgetOversized(kv.appliedIndex(), RequestLimit.OF_PROCESS.replicatedBytes());
+      log.log().forgetOversized(kv.appliedIndex(), config.machine().requests().replicatedBytes());
       Cluster cluster = StateHolder.cluster(view);
       long largest = log.log().largestRecoveredBytes(kv.appliedIndex());
-      if (largest > RequestLimit.OF_PROCESS.bytesAmong(cluster.members().size())) {
+      if (largest > config.machine().requests().bytesAmong(cluster.members().size())) {
         OversizedEntries.expect(largest);
       }
       if (config.bootstrapMode() instanceof BootstrapMode.Resume(boolean alone) && alone) {

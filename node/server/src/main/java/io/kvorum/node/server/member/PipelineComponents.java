@@ -131,7 +131,7 @@ final class PipelineComponents {
   Replica replica(ReplicaEvents events) {
     NodeConfig.Timing timing = config.timing();
     NodeConfig.Limits limits = config.limits();
-    HeapBudget heap = HeapBudget.OF_PROCESS;
+    HeapBudget heap = config.machine().heap();
     var consensus =
         new Raft(
             RaftConfig.standard(local.self, timing.electionTicks(), 1)

@@ -22,7 +22,7 @@ final class StorageComponents {
   final LatestView views;
 
   StorageComponents(MemberConfig config, Consumer<Throwable> failed) {
-    long heapBytes = HeapBudget.OF_PROCESS.heapBytes();
+    HeapBudget heap = config.machine().heap();
     reserve =
         new DiskReserve(
             config.directories().state().resolveSibling("RESERVE"),
@@ -30,15 +30,15 @@ final class StorageComponents {
             config.directories().log());
     reserve.makeRoomForStart();
     StoreSettings settings =
-        StoreSettings.forMember(config.memoryRequestBytes(), heapBytes)
+        StoreSettings.forMember(config.memoryRequestBytes(), heap.heapBytes())
             .onDisk(DiskReserve.diskOf(config.directories().state()), reserve);
-    stateHolder = new StateHolder(config.directories().state(), settings, failed::accept);
+    stateHolder = new StateHolder(config.directories().state(), settings, heap, failed::accept);
     recovered = recover(config, stateHolder, reserve);
     budget =
         new DiskBudget(
             new MemberId(config.identity().memberId()),
             Health.periodMillis(config.timing().tickMillis()));
-    disk = new MemberDisk(config.directories(), stateHolder, reserve, budget);
+    disk = new MemberDisk(config.directories(), stateHolder, reserve, budget, heap);
     views = new LatestView(stateHolder.current().kv().view());
   }
 

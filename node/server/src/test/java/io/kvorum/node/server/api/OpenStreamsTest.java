@@ -3,6 +3,7 @@ package io.kvorum.node.server.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.rpc.CallScope;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,7 +17,7 @@ final class OpenStreamsTest {
     for (long lease : List.of(1L, 2L)) {
       var _ =
           streams.register(
-              CallScope.withoutCancellation(new ClientMemory(1 << 20).own()),
+              CallScope.withoutCancellation(new ClientMemory(Machine.ofProcess(), 1 << 20).own()),
               lease,
               _ -> ended.add(lease));
     }

@@ -6,6 +6,7 @@ import io.grpc.Context;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.Flow;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.CallScope;
 import java.util.concurrent.BlockingQueue;
@@ -18,7 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 final class ReadersTest {
-  private final ClientMemory memory = new ClientMemory(4 << 20);
+  private final ClientMemory memory = new ClientMemory(Machine.ofProcess(), 4 << 20);
   private final BlockingQueue<ApiError> failures = new LinkedBlockingQueue<>();
 
   @Test

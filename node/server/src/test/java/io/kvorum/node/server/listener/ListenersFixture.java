@@ -4,6 +4,7 @@ import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.config.NodeConfigReader;
 import io.kvorum.node.server.http.metrics.MemberMetrics;
 import io.kvorum.node.transport.http.HttpAnswer;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.port.ClientTimeouts;
 import io.kvorum.node.transport.port.EarlySockets;
 import io.kvorum.node.transport.port.EventLoops;
@@ -52,10 +53,14 @@ class ListenersFixture implements AutoCloseable {
             .config();
     listeners =
         new ClientPorts(
+            Machine.ofProcess(),
             config,
             loops,
             new MemberMetrics(
-                config.extensiveMetrics(), config.comparisons(), config.dataDirectory()),
+                Machine.ofProcess(),
+                config.extensiveMetrics(),
+                config.comparisons(),
+                config.dataDirectory()),
             NodeTls.load(config).clients(),
             early,
             timeouts());

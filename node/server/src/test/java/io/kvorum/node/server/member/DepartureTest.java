@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.server.api.OpenStreams;
 import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.rpc.CallScope;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,7 +35,7 @@ final class DepartureTest {
     for (int i = 0; i < count; i++) {
       var _ =
           streams.registerResumable(
-              CallScope.withoutCancellation(new ClientMemory(1 << 20).own()),
+              CallScope.withoutCancellation(new ClientMemory(Machine.ofProcess(), 1 << 20).own()),
               _ -> ends.add(Duration.ofNanos(System.nanoTime() - began)));
     }
     Departure.spread(streams);

@@ -37,6 +37,7 @@ import io.kvorum.node.server.api.kv.KvService;
 import io.kvorum.node.server.api.kv.Listings;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.rpc.CallScope;
 import io.kvorum.testkit.Await;
@@ -58,7 +59,7 @@ final class WaitingKvCallsTest {
 
   private final MemoryStore store = new MemoryStore();
   private final KvStateMachine kv = KvStateMachine.open(store);
-  private final ClientMemory memory = new ClientMemory(4 << 20);
+  private final ClientMemory memory = new ClientMemory(Machine.ofProcess(), 4 << 20);
   private final Permit others = memory.own().permit();
   private final Readers readers = new Readers("test-", 1);
   private final List<Request.Proposal> proposed = new ArrayList<>();
@@ -81,6 +82,7 @@ final class WaitingKvCallsTest {
                     case "pageCounts" -> new PageCounts();
                     case "slowReaders", "diskReaders" -> readers;
                     case "submit" -> proposed.add((Request.Proposal) arguments[0]);
+                    case "memory" -> memory;
                     default -> throw new UnsupportedOperationException(method.getName());
                   });
   private final KvService service =

@@ -38,6 +38,7 @@ import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.transport.http.HttpCall;
 import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.CallScope;
 import io.kvorum.node.transport.rpc.ClientIdentity;
@@ -76,7 +77,7 @@ final class WriteAdmissionTest {
                     case "accounts" -> Accounts.read(store.latest());
                     case "retainView" -> KvStateMachine.open(store).view();
                     case "counters" -> new MemberCounters();
-                    case "memory" -> new ClientMemory(1 << 20);
+                    case "memory" -> new ClientMemory(Machine.ofProcess(), 1 << 20);
                     case "slowReaders" -> readers;
                     case "submit" -> proposed.add((Request.Proposal) arguments[0]);
                     default -> throw new UnsupportedOperationException(method.getName());

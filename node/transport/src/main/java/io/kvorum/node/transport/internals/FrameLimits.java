@@ -38,9 +38,6 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
   /// The limit of SETTINGS frames per window. Clients that estimate bandwidth send a few.
   private static final int MAX_SETTINGS = 100;
 
-  /// The open calls of one connection. The client queues further ones.
-  private static final int MAX_CALLS = HeapBudget.OF_PROCESS.maxConnections();
-
   private static final AsciiString WATCH = AsciiString.of("/etcdserverpb.Watch/Watch");
 
   private static final int HEADER_BYTES = 64;
@@ -54,11 +51,14 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
   private final Http2ConnectionEncoder encoder;
   private final int maxStreams;
 
+  /// The open calls of one connection. The client queues further ones.
+  private int maxCalls;
+
   /// The stream property that releases its charge.
   private final Http2Connection.PropertyKey refund;
 
   private boolean begun;
-  private int allowedStreams = MAX_CALLS;
+  private int allowedStreams;
   private int watchStreams;
   private long windowNanos;
   private int settingsInWindow;
@@ -85,8 +85,8 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
   }
 
   /// Limits the concurrent calls of a port's connections. A small heap lowers the limit.
-  public static NettyServerBuilder limit(NettyServerBuilder port, int calls) {
-    return port.maxConcurrentCallsPerConnection(Math.min(calls, MAX_CALLS));
+  public static NettyServerBuilder limit(NettyServerBuilder port, int calls, HeapBudget heap) {
+    return port.maxConcurrentCallsPerConnection(Math.min(calls, heap.maxConnections()));
   }
 
   /// Applies the limits to a new connection.
@@ -175,12 +175,14 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
 
   /// Raises the limit on streams, so that calls do not queue behind watches, which may never end.
   private void checkStreams(ChannelHandlerContext ctx, ConnectionMemory account) {
-    if (allowedStreams - watchStreams < MAX_CALLS / 2) {
-      allowedStreams = Math.min(maxStreams, watchStreams + MAX_CALLS);
+    if (allowedStreams - watchStreams < maxCalls / 2) {
+      allowedStreams = Math.min(maxStreams, watchStreams + maxCalls);
       var raised = new Http2Settings().maxConcurrentStreams(allowedStreams);
       var _ = encoder.writeSettings(ctx, raised, ctx.newPromise());
     } else if (connection.numActiveStreams() == allowedStreams) {
-      Protection.STREAMS.record(account.flow(), "its further calls wait until open ones end");
+      account
+          .protections()
+          .record(Protection.STREAMS, account.flow(), "its further calls wait until open ones end");
     }
   }
 
@@ -203,6 +205,8 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
       throws Http2Exception {
     if (!begun) {
       begun = true;
+      maxCalls = ConnectionMemory.of(ctx.channel()).machine().heap().maxConnections();
+      allowedStreams = maxCalls;
       ctx.pipeline().addBefore(ctx.name(), null, timeSlices.apply(ctx));
       ctx.pipeline().addLast(ConnectionMemory.of(ctx.channel()));
       Http2LocalFlowController windows = connection.local().flowController();
@@ -216,7 +220,10 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
       settingsInWindow = 0;
     }
     if (++settingsInWindow > MAX_SETTINGS) {
-      Protection.FRAME_FLOOD.record(ctx.channel().remoteAddress(), "its connection is closed");
+      ConnectionMemory.of(ctx.channel())
+          .protections()
+          .record(
+              Protection.FRAME_FLOOD, ctx.channel().remoteAddress(), "its connection is closed");
       throw Http2Exception.connectionError(
           Http2Error.ENHANCE_YOUR_CALM,
           "more than %d settings in %d seconds",

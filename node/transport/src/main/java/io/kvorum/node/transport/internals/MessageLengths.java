@@ -3,7 +3,6 @@ package io.kvorum.node.transport.internals;
 import io.grpc.Status;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.kvorum.node.net.limits.OversizedEntries;
-import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.transport.limits.ConnectionMemory;
 import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.limits.Upload;
@@ -150,7 +149,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
                 "grpc: received message larger than max (%d vs. %d)".formatted(length, most));
             return read;
           }
-          if (!forClients && length > PEER_BYTES + RequestLimit.OF_PROCESS.replicatedBytes()) {
+          if (!forClients && length > PEER_BYTES && length > PEER_BYTES + replicatedBytes()) {
             OversizedEntries.expect(length);
           }
           inflatedLength = isCompressed ? measureInflated(data, at) : length;
@@ -160,6 +159,10 @@ final class MessageLengths extends Http2FrameListenerDecorator {
         }
       }
       return passOn(data, last);
+    }
+
+    private long replicatedBytes() {
+      return ConnectionMemory.of(ctx.channel()).machine().requests().replicatedBytes();
     }
 
     /// A compressed message's inflated length if that is small, and otherwise an upper bound.

@@ -45,6 +45,7 @@ public final class ClientMemory {
   private static final long CHECK_MILLIS = 100;
 
   private final long capacity;
+  private final Machine machine;
   private final LongSupplier nanos;
   private final Executor later;
   private final BooleanSupplier isHeapFull;
@@ -85,14 +86,14 @@ public final class ClientMemory {
   private volatile boolean isCrowded;
 
   /// @param capacity in bytes
-  public ClientMemory(long capacity) {
-    this(capacity, () -> false);
+  public ClientMemory(Machine machine, long capacity) {
+    this(machine, capacity, () -> false);
   }
 
-  private ClientMemory(long capacity, BooleanSupplier isHeapFull) {
+  private ClientMemory(Machine machine, long capacity, BooleanSupplier isHeapFull) {
     this(
+        machine,
         capacity,
-        System::nanoTime,
         check ->
             Timers.forClient(
                 GlobalEventExecutor.INSTANCE, CHECK_MILLIS, TimeUnit.MILLISECONDS, check),
@@ -100,16 +101,21 @@ public final class ClientMemory {
   }
 
   /// @param later runs the next check of waiting work, after a pause
-  ClientMemory(long capacity, LongSupplier nanos, Executor later, BooleanSupplier isHeapFull) {
+  ClientMemory(Machine machine, long capacity, Executor later, BooleanSupplier isHeapFull) {
     this.isHeapFull = isHeapFull;
     this.capacity = capacity;
-    this.nanos = nanos;
+    this.machine = machine;
+    this.nanos = machine.clock();
     this.later = later;
   }
 
   /// Returns the pool of [HeapBudget#clientBytes].
-  public static ClientMemory ofHeap() {
-    return new ClientMemory(HeapBudget.OF_PROCESS.clientBytes(), HeapGrowth::isNearlyFull);
+  public static ClientMemory ofHeap(Machine machine) {
+    return new ClientMemory(machine, machine.heap().clientBytes(), HeapGrowth::isNearlyFull);
+  }
+
+  public Machine machine() {
+    return machine;
   }
 
   public long capacity() {
@@ -459,11 +465,14 @@ public final class ClientMemory {
   }
 
   private void close(ConnectionMemory connection, Protection protection, String why) {
-    protection.record(
-        connection.flow(),
-        "its connection is closed: it holds %d KiB of the pool's %d MiB, and %s; fix that client or raise the memory limit"
-            .formatted(
-                (connection.reportedKept + connection.inTransit()) >> 10, capacity >> 20, why));
+    machine
+        .protections()
+        .record(
+            protection,
+            connection.flow(),
+            "its connection is closed: it holds %d KiB of the pool's %d MiB, and %s; fix that client or raise the memory limit"
+                .formatted(
+                    (connection.reportedKept + connection.inTransit()) >> 10, capacity >> 20, why));
     forget(connection);
     connection.close();
   }

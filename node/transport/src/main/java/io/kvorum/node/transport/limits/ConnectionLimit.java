@@ -1,6 +1,5 @@
 package io.kvorum.node.transport.limits;
 
-import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.transport.internals.channel.ForcedClose;
 import io.kvorum.node.transport.logging.Protection;
 import io.netty.channel.Channel;
@@ -23,7 +22,7 @@ public final class ConnectionLimit {
   /// @param files how many connections the open-file limit allows
   public ConnectionLimit(String whose, int files, ClientMemory memory) {
     this.whose = whose;
-    this.most = Math.min(files, HeapBudget.OF_PROCESS.maxConnections());
+    this.most = Math.min(files, memory.machine().heap().maxConnections());
     this.memory = memory;
   }
 
@@ -56,13 +55,17 @@ public final class ConnectionLimit {
       var connection = (Channel) accepted;
       if (open.incrementAndGet() - spare > most) {
         open.decrementAndGet();
-        Protection.CONNECTIONS.record(
-            connection.remoteAddress(),
-            "the limit of "
-                + most
-                + " connections from "
-                + whose
-                + " is reached; raise ulimit -n or the memory limit");
+        memory
+            .machine()
+            .protections()
+            .record(
+                Protection.CONNECTIONS,
+                connection.remoteAddress(),
+                "the limit of "
+                    + most
+                    + " connections from "
+                    + whose
+                    + " is reached; raise ulimit -n or the memory limit");
         ForcedClose.beforeRegistration(connection);
         return;
       }

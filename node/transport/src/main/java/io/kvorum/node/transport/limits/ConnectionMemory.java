@@ -3,6 +3,7 @@ package io.kvorum.node.transport.limits;
 import io.grpc.Attributes;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.transport.internals.channel.ForcedClose;
+import io.kvorum.node.transport.logging.Protections;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufHolder;
@@ -126,6 +127,14 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// Returns the memory of a connection that a [ConnectionLimit] has accepted.
   public static ConnectionMemory of(Channel connection) {
     return connection.attr(OF_CHANNEL).get();
+  }
+
+  public Machine machine() {
+    return memory.machine();
+  }
+
+  public Protections protections() {
+    return machine().protections();
   }
 
   /// The flow that pays for reading this connection: that of its calls' owner. It is the address's

@@ -215,7 +215,9 @@ public final class Permit implements AutoCloseable {
   void maybeRecordWait(long nowNanos) {
     if (!isWaitRecorded && nowNanos - sinceNanos >= Protection.NOTICEABLE_WAIT.toNanos()) {
       isWaitRecorded = true;
-      Protection.MEMORY_WAIT.record(flow, "a request or response waits for memory");
+      connection
+          .protections()
+          .record(Protection.MEMORY_WAIT, flow, "a request or response waits for memory");
     }
   }
 

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 final class LogQueue {
 
   /// The room for ordinary lines: some thousand of them.
-  static final int MAX_BYTES = (int) (HeapBudget.OF_PROCESS.logLineBytes() / 5);
+  static final int MAX_BYTES = (int) (HeapBudget.ofProcess().logLineBytes() / 5);
 
   /// The room for audit lines. From a memory limit of 1Gi on, it is half a second of a busy
   /// member's writes.

@@ -7,7 +7,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.kvorum.node.transport.limits.Flow;
-import io.kvorum.node.transport.logging.Protection;
+import io.kvorum.node.transport.logging.Protections;
 import io.prometheus.metrics.core.datapoints.DistributionDataPoint;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.Histogram;
@@ -51,9 +51,11 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
   private final LongAdder bytesSent = new LongAdder();
   private final @Nullable Histogram handling;
   private final Callers callers;
+  private final Protections protections;
 
   /// @param extensive whether the time of every call is measured
-  public GrpcMetrics(PrometheusRegistry registry, boolean extensive) {
+  public GrpcMetrics(PrometheusRegistry registry, boolean extensive, Protections protections) {
+    this.protections = protections;
     callers = new Callers(registry);
     handling =
         extensive
@@ -307,7 +309,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
       Status answered = answer;
       Status sent = answered == null ? status : answered;
       String name = method.labels[2];
-      if (!Protection.maybeRecord(client, name, sent) && client != null) {
+      if (!protections.maybeRecord(client, name, sent) && client != null) {
         long millis = WRITES.contains(name) ? (System.nanoTime() - startNanos) / 1_000_000 : 0;
         callers.ended(client, name, sent, millis);
       }

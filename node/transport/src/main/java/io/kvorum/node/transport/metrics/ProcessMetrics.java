@@ -1,7 +1,7 @@
 package io.kvorum.node.transport.metrics;
 
-import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.net.limits.OpenFiles;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.logging.Logs;
 import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.logging.RejectionLog;
@@ -28,7 +28,7 @@ public final class ProcessMetrics {
 
   private ProcessMetrics() {}
 
-  public static void register(PrometheusRegistry registry) {
+  public static void register(PrometheusRegistry registry, Machine machine) {
     CounterWithCallback.builder()
         .name("process_cpu_seconds_total")
         .help("User and system time spent.")
@@ -50,7 +50,7 @@ public final class ProcessMetrics {
         .labelNames("reason")
         .callback(callback -> {
           for (Protection protection : Protection.values()) {
-            callback.call((double) protection.count(), protection.label());
+            callback.call((double) machine.protections().count(protection), protection.label());
           }
         })
         .register(registry);
@@ -77,11 +77,7 @@ public final class ProcessMetrics {
         "jvm_memory_used_bytes",
         "Used heap.",
         () -> Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory());
-    gauge(
-        registry,
-        "jvm_memory_max_bytes",
-        "Maximum heap size.",
-        () -> HeapBudget.OF_PROCESS.heapBytes());
+    gauge(registry, "jvm_memory_max_bytes", "Maximum heap size.", machine.heap()::heapBytes);
   }
 
   private static void gauge(

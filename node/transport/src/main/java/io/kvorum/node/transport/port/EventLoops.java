@@ -49,17 +49,21 @@ public final class EventLoops implements AutoCloseable {
   }
 
   private static int count() {
-    return Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+    return countFor(Runtime.getRuntime().availableProcessors());
+  }
+
+  private static int countFor(int cpus) {
+    return Math.max(1, cpus / 2);
   }
 
   /// Starts a member's loops. Where `start` would make only one, Raft may use it too; see
   /// [#shared].
-  public static EventLoops startSharing(String name) {
-    return count() == 1 && Epoll.isAvailable()
+  public static EventLoops startSharing(String name, int cpus) {
+    return countFor(cpus) == 1 && Epoll.isAvailable()
         ? new EventLoops(
             new SharedLoopGroup(new DefaultThreadFactory(name), EpollIoHandler.newFactory()),
             EpollServerSocketChannel.class)
-        : start(name, Math.min(count(), MAX_MEMBER_LOOPS));
+        : start(name, Math.min(countFor(cpus), MAX_MEMBER_LOOPS));
   }
 
   /// Starts one loop per two processors. The stages and RocksDB need the others, and more loops

@@ -38,10 +38,10 @@ final class HandshakeSteps {
     this.threads = threads;
   }
 
-  /// Returns threads for the listeners of a process. They start with the first handshakes, and end
-  /// after a minute without one.
-  static Executor newThreads() {
-    int count = Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 1, MAX_THREADS);
+  /// Returns threads for the listeners of a member or proxy. They start with the first handshakes,
+  /// and end after a minute without one.
+  static Executor newThreads(int cpus) {
+    int count = Math.clamp(cpus / 2, 1, MAX_THREADS);
     var threads =
         new ThreadPoolExecutor(
             count,

@@ -231,7 +231,9 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
     if (result.isFailure()) {
       begun.received();
       if (result.cause() instanceof TooLongFrameException) {
-        Protection.HEADER_SIZE.record(ctx.channel().remoteAddress(), "a request is rejected");
+        ConnectionMemory.of(ctx.channel())
+            .protections()
+            .record(Protection.HEADER_SIZE, ctx.channel().remoteAddress(), "a request is rejected");
       }
       begun.answer(rejection(result.cause()));
       return;

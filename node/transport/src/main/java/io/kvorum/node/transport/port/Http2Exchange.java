@@ -255,7 +255,9 @@ final class Http2Exchange implements HttpReply, Http2Requests.Exchange {
               millis,
               TimeUnit.MILLISECONDS,
               () -> {
-                Protection.SLOW_REQUEST.record(memory(), "its request is incomplete");
+                memory()
+                    .protections()
+                    .record(Protection.SLOW_REQUEST, memory(), "its request is incomplete");
                 reset(Http2Error.CANCEL);
               });
     }

@@ -154,7 +154,12 @@ final class PortProtocols {
           ctx,
           timeouts.decisionMillis(),
           () -> {
-            Protection.SLOW_REQUEST.record(ctx.channel().remoteAddress(), "it has sent no request");
+            ConnectionMemory.of(ctx.channel())
+                .protections()
+                .record(
+                    Protection.SLOW_REQUEST,
+                    ctx.channel().remoteAddress(),
+                    "it has sent no request");
             hangUp(ctx);
           });
       if (secure && tls != null) {

@@ -13,6 +13,7 @@ import io.kvorum.node.transport.internals.FrameLimits;
 import io.kvorum.node.transport.internals.NoCancellations;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.ConnectionLimit;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.metrics.GrpcMetrics;
 import io.kvorum.node.transport.rpc.NoCompression;
 import io.kvorum.node.transport.rpc.RequestDecoding;
@@ -67,7 +68,7 @@ public final class Ports {
   private final ConnectionLimit connections;
   private final OpenConnections clients = new OpenConnections();
   private final OpenExchanges exchanges = new OpenExchanges();
-  private final Executor handshakeThreads = HandshakeSteps.newThreads();
+  private final Executor handshakeThreads;
   private final List<Server> servers = new ArrayList<>();
 
   /// The limits for clients.
@@ -88,11 +89,17 @@ public final class Ports {
   }
 
   /// @param tls null if no listener uses TLS
-  public Ports(EventLoops loops, GrpcMetrics metrics, @Nullable ServerTls tls, Limits limits) {
-    this(loops, metrics, tls, limits, ClientTimeouts.USUAL);
+  public Ports(
+      Machine machine,
+      EventLoops loops,
+      GrpcMetrics metrics,
+      @Nullable ServerTls tls,
+      Limits limits) {
+    this(machine, loops, metrics, tls, limits, ClientTimeouts.USUAL);
   }
 
   public Ports(
+      Machine machine,
       EventLoops loops,
       GrpcMetrics metrics,
       @Nullable ServerTls tls,
@@ -103,7 +110,8 @@ public final class Ports {
     this.tls = tls;
     this.limits = limits;
     this.timeouts = timeouts;
-    this.memory = ClientMemory.ofHeap();
+    this.memory = ClientMemory.ofHeap(machine);
+    this.handshakeThreads = HandshakeSteps.newThreads(machine.cpus());
     this.connections = new ConnectionLimit("clients", OpenFiles.ofProcess().ofClients(), memory);
   }
 
@@ -147,12 +155,16 @@ public final class Ports {
     NettyServerBuilder builder =
         FrameLimits.limit(
                 NettyServerBuilder.forAddress(place.address(), protocols.credentials()),
-                limits.calls().maxConcurrent())
+                limits.calls().maxConcurrent(),
+                memory.machine().heap())
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
             .channelFactory(connections.listeners(sockets, spare))
             .directExecutor()
-            .addServices(content.services().stream().map(RequestDecoding::of).toList())
+            .addServices(
+                content.services().stream()
+                    .map(each -> RequestDecoding.of(each, memory.machine()))
+                    .toList())
             .addStreamTracerFactory(NoCancellations.withoutDeadlines(metrics))
             // HTTP/1.1 connections never complete gRPC's handshake. They have their own timeouts.
             .handshakeTimeout(Long.MAX_VALUE, TimeUnit.MILLISECONDS)

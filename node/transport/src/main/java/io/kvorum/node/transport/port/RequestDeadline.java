@@ -1,6 +1,7 @@
 package io.kvorum.node.transport.port;
 
 import io.kvorum.node.net.background.Timers;
+import io.kvorum.node.transport.limits.ConnectionMemory;
 import io.kvorum.node.transport.logging.Protection;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -90,7 +91,10 @@ final class RequestDeadline extends ChannelInboundHandlerAdapter {
   }
 
   private static void expire(ChannelHandlerContext ctx) {
-    Protection.SLOW_REQUEST.record(ctx.channel().remoteAddress(), "its request is incomplete");
+    ConnectionMemory.of(ctx.channel())
+        .protections()
+        .record(
+            Protection.SLOW_REQUEST, ctx.channel().remoteAddress(), "its request is incomplete");
     hangUp(ctx);
   }
 

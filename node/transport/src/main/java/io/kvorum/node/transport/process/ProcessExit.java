@@ -78,21 +78,24 @@ public final class ProcessExit {
   /// Ends the log with one short line that says why the process ends and what to do. It also sets
   /// an exit deadline, so that nothing can block the exit, not even a stalled log reader.
   public static ExitCode logReason(StartFailure failure) {
+    atLatest(failure.exitCode());
+    Logs.endWith(() -> writeReason(failure));
+    return failure.exitCode();
+  }
+
+  /// Only writes the line of [#logReason], for a member whose end is not that of the process.
+  public static void writeReason(StartFailure failure) {
     ExitCode code = failure.exitCode();
-    atLatest(code);
     String why = String.valueOf(failure.getMessage()).replaceAll("\\s+", " ");
-    Logs.endWith(() -> {
-      if (failure.getCause() != null) {
-        LOG.error("stopping because of an error", failure.getCause());
-      }
-      LoggingEventBuilder line = LOG.atError().addKeyValue("exit-code", code.code());
-      if (code.code() != 0) {
-        line = line.addMarker(Logs.FATAL);
-      }
-      (code.remedy().isEmpty() ? line : line.addKeyValue("what-to-do", code.remedy()))
-          .log(why.substring(0, Math.min(why.length(), MAX_REASON_LENGTH)));
-    });
-    return code;
+    if (failure.getCause() != null) {
+      LOG.error("stopping because of an error", failure.getCause());
+    }
+    LoggingEventBuilder line = LOG.atError().addKeyValue("exit-code", code.code());
+    if (code.code() != 0) {
+      line = line.addMarker(Logs.FATAL);
+    }
+    (code.remedy().isEmpty() ? line : line.addKeyValue("what-to-do", code.remedy()))
+        .log(why.substring(0, Math.min(why.length(), MAX_REASON_LENGTH)));
   }
 
   /// Ends the process as soon as the log is written.

@@ -16,10 +16,11 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
-import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.transport.limits.ConnectionMemory;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.logging.Protection;
+import io.kvorum.node.transport.logging.Protections;
 import io.kvorum.node.transport.metrics.GrpcMetrics;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -41,19 +42,23 @@ public final class RequestDecoding {
   private RequestDecoding() {}
 
   public static ServerServiceDefinition of(ServerServiceDefinition service) {
+    return of(service, Machine.ofProcess());
+  }
+
+  public static ServerServiceDefinition of(ServerServiceDefinition service, Machine machine) {
     var readable = ServerServiceDefinition.builder(service.getServiceDescriptor().getName());
-    service.getMethods().forEach(method -> readable.addMethod(readable(method)));
+    service.getMethods().forEach(method -> readable.addMethod(readable(method, machine)));
     return readable.build();
   }
 
   private static <Q, S> ServerMethodDefinition<Read<Q>, S> readable(
-      ServerMethodDefinition<Q, S> method) {
+      ServerMethodDefinition<Q, S> method, Machine machine) {
     MethodDescriptor<Q, S> own = method.getMethodDescriptor();
     boolean inChunks = Methods.mayRespondInChunks(own.getFullMethodName());
     long maxObjectBytes =
         Methods.mayCarryBatches(own.getFullMethodName())
             ? BATCH_OBJECT_BYTES
-            : RequestLimit.OF_PROCESS.aloneBytes();
+            : machine.requests().aloneBytes();
     MethodDescriptor<Read<Q>, S> outer =
         own.toBuilder(
                 new Reader<>(
@@ -72,7 +77,8 @@ public final class RequestDecoding {
           Context context = contextOf(inner, headers, inChunks);
           Context before = context.attach();
           try {
-            return new Listener<>(inner, context, handler.startCall(inner, headers));
+            return new Listener<>(
+                inner, context, handler.startCall(inner, headers), machine.protections());
           } finally {
             context.detach(before);
           }
@@ -276,8 +282,11 @@ public final class RequestDecoding {
     private final Call<Q, ?> call;
     private final Context context;
     private final ServerCall.Listener<Q> handler;
+    private final Protections protections;
 
-    Listener(Call<Q, ?> call, Context context, ServerCall.Listener<Q> handler) {
+    Listener(
+        Call<Q, ?> call, Context context, ServerCall.Listener<Q> handler, Protections protections) {
+      this.protections = protections;
       this.call = call;
       this.context = context;
       this.handler = handler;
@@ -300,7 +309,8 @@ public final class RequestDecoding {
       switch (request) {
         case Read.Message<Q>(Q message) -> handler.onMessage(message);
         case Read.TooLarge<Q> _ -> {
-          Protection.REQUEST_SIZE.record(
+          protections.record(
+              Protection.REQUEST_SIZE,
               call.getAttributes().get(ConnectionMemory.OF_TRANSPORT),
               "a request has too many fields");
           call.close(ApiError.REQUEST_TOO_LARGE.status(), new Metadata());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.ConnectionMemory;
+import io.kvorum.node.transport.limits.Machine;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -14,7 +15,7 @@ final class BufferedBodyTest {
   @Test
   void timeout_startsAgainWithEach64KiB() {
     var channel = new EmbeddedChannel();
-    new ClientMemory(1 << 30).open(channel);
+    new ClientMemory(Machine.ofProcess(), 1 << 30).open(channel);
     var timeouts = new ArrayList<Object>();
     InvocationHandler recorder =
         (self, method, arguments) ->

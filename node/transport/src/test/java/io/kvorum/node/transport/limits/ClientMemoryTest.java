@@ -3,6 +3,8 @@ package io.kvorum.node.transport.limits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Context;
+import io.kvorum.node.net.limits.HeapBudget;
+import io.kvorum.node.transport.logging.Protections;
 import io.kvorum.node.transport.rpc.CallScope;
 import io.kvorum.testkit.Seeds;
 import io.netty.buffer.Unpooled;
@@ -31,7 +33,11 @@ final class ClientMemoryTest {
   private boolean isHeapFull;
   private final List<Runnable> checks = new ArrayList<>();
   private final ClientMemory memory =
-      new ClientMemory(CAPACITY, () -> nowNanos, checks::add, () -> isHeapFull);
+      new ClientMemory(
+          new Machine(HeapBudget.ofProcess(), 2, () -> nowNanos, new Protections()),
+          CAPACITY,
+          checks::add,
+          () -> isHeapFull);
   private final List<Client> clients = new ArrayList<>();
   private final List<String> events = new ArrayList<>();
 

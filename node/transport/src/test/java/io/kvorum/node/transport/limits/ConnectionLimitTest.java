@@ -45,7 +45,7 @@ final class ConnectionLimitTest {
           new ServerBootstrap()
               .group(loop)
               .channelFactory(
-                  new ConnectionLimit("tests", 1, new ClientMemory(0))
+                  new ConnectionLimit("tests", 1, new ClientMemory(Machine.ofProcess(), 0))
                       .listeners(NioServerSocketChannel.class, 1))
               .childHandler(new Greeting())
               .bind(InetAddress.getLoopbackAddress(), 0)

@@ -37,7 +37,7 @@ final class FullHeapIT {
     private Filler() {}
 
     public static void main(String[] arguments) {
-      ConnectionMemory connection = ClientMemory.ofHeap().own();
+      ConnectionMemory connection = ClientMemory.ofHeap(Machine.ofProcess()).own();
       try (Permit first = connection.permit()) {
         assertThat(first.tryAcquire(WORK_BYTES)).isTrue();
         fillAndCollect(80);

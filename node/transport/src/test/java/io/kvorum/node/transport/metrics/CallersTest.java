@@ -12,6 +12,7 @@ import io.grpc.Status;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.logging.Protection;
+import io.kvorum.node.transport.logging.Protections;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
@@ -25,7 +26,8 @@ import org.slf4j.LoggerFactory;
 
 final class CallersTest {
   private final PrometheusRegistry registry = new PrometheusRegistry();
-  private final GrpcMetrics metrics = new GrpcMetrics(registry, false);
+  private final Protections protections = new Protections();
+  private final GrpcMetrics metrics = new GrpcMetrics(registry, false, protections);
 
   private void put(String tenant, Status status) {
     metrics.register(List.of(new KVGrpc.KVImplBase() {}.bindService()));
@@ -89,12 +91,11 @@ final class CallersTest {
 
   @Test
   void ownLimit_countsAsAProtection_butNotOneOfEtcd() {
-    long before = Protection.LEASES.count();
 
     put("a/", ApiError.TOO_MANY_LEASES.status());
     put("a/", ApiError.NO_SPACE.status());
 
-    assertThat(Protection.LEASES.count()).isEqualTo(before + 1);
+    assertThat(protections.count(Protection.LEASES)).isEqualTo(1);
   }
 
   private static List<String> logOf(Runnable action) {

@@ -26,6 +26,8 @@ import io.kvorum.node.proto.etcd.PutResponse;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.transport.internals.NoCancellations;
+import io.kvorum.node.transport.limits.Machine;
+import io.kvorum.node.transport.logging.Protections;
 import io.kvorum.node.transport.metrics.GrpcMetrics;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.StreamRejection;
@@ -326,8 +328,10 @@ final class EndedCallsTest {
 
   private Ports open(Duration keepAlive) {
     var calls = new NodeConfig.Calls(100, Duration.ofSeconds(5), keepAlive, keepAlive);
-    var metrics = new GrpcMetrics(registry, false);
-    var ports = new Ports(loops, metrics, null, new Ports.Limits(2 << 20, calls, false));
+    var metrics = new GrpcMetrics(registry, false, new Protections());
+    var ports =
+        new Ports(
+            Machine.ofProcess(), loops, metrics, null, new Ports.Limits(2 << 20, calls, false));
     var service =
         new KVGrpc.KVImplBase() {
           @Override

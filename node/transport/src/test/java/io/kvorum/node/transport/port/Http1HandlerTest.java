@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.Machine;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -38,7 +39,7 @@ final class Http1HandlerTest {
               protected void initChannel(Channel connection) {
                 var first = new ChannelInboundHandlerAdapter();
                 connection.pipeline().addLast(first);
-                new ClientMemory(Long.MAX_VALUE).open(connection);
+                new ClientMemory(Machine.ofProcess(), Long.MAX_VALUE).open(connection);
                 connections.install(
                     connection.pipeline().context(first),
                     _ -> {

@@ -7,6 +7,8 @@ import io.kvorum.node.net.http.BrowserGuard;
 import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.internals.CurrentExecutor;
+import io.kvorum.node.transport.limits.Machine;
+import io.kvorum.node.transport.logging.Protections;
 import io.kvorum.node.transport.metrics.GrpcMetrics;
 import io.kvorum.testkit.Loopback;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -37,9 +39,11 @@ final class Http2ExchangeTest {
   void costlyRequestsInOneRead_leaveTheLoopToItsTimers() throws Exception {
     var address = new InetSocketAddress(Loopback.next(PORT), PORT);
     var calls = new NodeConfig.Calls(REQUESTS, Duration.ZERO, Duration.ZERO, Duration.ZERO);
-    var metrics = new GrpcMetrics(new PrometheusRegistry(), false);
+    var metrics = new GrpcMetrics(new PrometheusRegistry(), false, new Protections());
     try (EventLoops loops = EventLoops.start("requests")) {
-      var ports = new Ports(loops, metrics, null, new Ports.Limits(1 << 20, calls, false));
+      var ports =
+          new Ports(
+              Machine.ofProcess(), loops, metrics, null, new Ports.Limits(1 << 20, calls, false));
       HttpHandler pages = _ -> costlyPage();
       ports.listen(
           new Listener("test", address, true, false),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.Machine;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
@@ -19,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class HttpMemoryTest {
   private static final String HEAD = "GET / HTTP/1.1\r\nHost: a\r\n";
 
-  private final ClientMemory memory = new ClientMemory(1 << 30);
+  private final ClientMemory memory = new ClientMemory(Machine.ofProcess(), 1 << 30);
   private final CompletableFuture<HttpAnswer> page = new CompletableFuture<>();
   private int calls;
 

@@ -9,6 +9,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.net.http.BrowserGuard;
+import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.proto.etcd.WatchCancelRequest;
 import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.etcd.WatchRequest;
@@ -21,6 +22,7 @@ import io.kvorum.node.transport.http.HttpReply;
 import io.kvorum.node.transport.http.HttpRequestHandler;
 import io.kvorum.node.transport.internals.FrameLimits;
 import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.rpc.NoCompression;
 import io.kvorum.node.transport.rpc.RequestDecoding;
 import io.kvorum.testkit.fuzz.FuzzTarget;
@@ -142,7 +144,10 @@ final class PortFuzzTest extends FuzzTarget {
             ClientTimeouts.USUAL,
             MAX_MESSAGE_BYTES,
             100);
-    FrameLimits.limit(NettyServerBuilder.forAddress(LocalAddress.ANY, protocols.credentials()), 100)
+    FrameLimits.limit(
+            NettyServerBuilder.forAddress(LocalAddress.ANY, protocols.credentials()),
+            100,
+            HeapBudget.ofProcess())
         .bossEventLoopGroup(loops)
         .workerEventLoopGroup(loops)
         .channelFactory(() -> listening)
@@ -152,7 +157,7 @@ final class PortFuzzTest extends FuzzTarget {
         .maxInboundMetadataSize(16 << 10)
         .flowControlWindow(65_535)
         .decompressorRegistry(NoCompression.MESSAGES)
-        .addService(RequestDecoding.of(new Watches().bindService()))
+        .addService(RequestDecoding.of(new Watches().bindService(), Machine.ofProcess()))
         .build()
         .start();
     Thread test = Thread.currentThread();
@@ -172,7 +177,7 @@ final class PortFuzzTest extends FuzzTarget {
     long bytesBefore = bytesInUse();
     var connection = new Connection();
     connection.config().setAllocator(buffers);
-    new ClientMemory(64 << 20).open(connection);
+    new ClientMemory(Machine.ofProcess(), 64 << 20).open(connection);
     ChannelHandlerContext acceptor = listening.pipeline().lastContext();
     ((ChannelInboundHandler) acceptor.handler()).channelRead(acceptor, connection);
     try {

@@ -15,6 +15,7 @@ import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.proto.peer.RenewLeaseRequest;
 import io.kvorum.node.proto.standby.StandbyGrpc;
 import io.kvorum.node.proto.standby.UpdateStandbyRequest;
+import io.kvorum.node.transport.limits.Machine;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -111,7 +112,7 @@ final class RequestDecodingTest {
   }
 
   private static Object parse(BindableService service, String method, ByteString request) {
-    var served = RequestDecoding.of(service.bindService());
+    var served = RequestDecoding.of(service.bindService(), Machine.ofProcess());
     return served
         .getMethod(served.getServiceDescriptor().getName() + "/" + method)
         .getMethodDescriptor()

@@ -22,7 +22,6 @@ import io.kvorum.node.core.kv.read.TxnDryRun;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
-import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.net.users.ManagedUsers;
 import io.kvorum.node.server.api.Backend;
@@ -34,6 +33,7 @@ import io.kvorum.node.server.pipeline.scheduling.WriteCost;
 import io.kvorum.node.server.pipeline.scheduling.WriteScheduler;
 import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.limits.QueuedWork;
 import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.rpc.ApiError;
@@ -53,14 +53,17 @@ import org.jspecify.annotations.Nullable;
 /// without a user.
 public final class WriteAdmission {
 
+  private static final int MAX_ADDITION_BYTES = 64 << 10;
+
+  private final Machine machine;
+  private final RequestLimit requests;
+
   /// Users and roles are always in memory, and a change copies their maps.
-  private static final long MAX_ACCOUNTS_BYTES = HeapBudget.OF_PROCESS.accountBytes();
+  private final long maxAccountsBytes;
 
   /// New users and roles end here. A rotation or a narrower prefix adds before it deletes, and gets
   /// the rest.
-  private static final long MAX_NEW_ACCOUNTS_BYTES = MAX_ACCOUNTS_BYTES / 5 * 4;
-
-  private static final int MAX_ADDITION_BYTES = 64 << 10;
+  private final long maxNewAccountsBytes;
 
   private final Backend backend;
   private final RaftStatus raft;
@@ -117,6 +120,10 @@ public final class WriteAdmission {
       int maxRequestBytes,
       Space space,
       BooleanSupplier standby) {
+    machine = backend.memory().machine();
+    requests = machine.requests();
+    maxAccountsBytes = machine.heap().accountBytes();
+    maxNewAccountsBytes = maxAccountsBytes / 5 * 4;
     this.backend = backend;
     this.raft = raft;
     this.ids = ids;
@@ -125,7 +132,8 @@ public final class WriteAdmission {
     this.standby = standby;
     // The quota does not count writes in flight, so they may exceed it by their windows.
     scheduler =
-        new WriteScheduler<>(Math.min(HeapBudget.OF_PROCESS.raftBytes(), space.quotaBytes() / 2));
+        new WriteScheduler<>(
+            Math.min(machine.heap().raftBytes(), space.quotaBytes() / 2), machine.protections());
   }
 
   /// Proposes the command on behalf of the call's caller, or rejects it. Permissions are checked
@@ -259,7 +267,7 @@ public final class WriteAdmission {
     /// Makes the entry, or returns the limit that the command exceeds.
     private @Nullable ApiError encode(Command command) {
       Command inner = inner(command);
-      long fitting = RequestLimit.OF_PROCESS.bytesAmong(raft.cluster().members().size());
+      long fitting = requests.bytesAmong(raft.cluster().members().size());
       // Encoding makes one more copy, and every member parses the entry.
       if ((inner instanceof Command.Txn txn && TxnWork.of(txn).bytes() > fitting)
           || (inner instanceof Command.Put put && put.value().length() > fitting)) {
@@ -281,7 +289,7 @@ public final class WriteAdmission {
 
     /// Counts a rejection by another limit than `--max-request-bytes`, which etcd has too.
     private ApiError recorded(ApiError error) {
-      Protection.REQUEST_SIZE.record(call.flow(), error.text());
+      machine.protections().record(Protection.REQUEST_SIZE, call.flow(), error.text());
       return error;
     }
 
@@ -389,7 +397,9 @@ public final class WriteAdmission {
         case STARTS -> proposeAll(List.of(this));
         case WAITS_IN_QUEUE -> {}
         case WAITS_FOR_SPACE ->
-            Protection.SPACE_WAIT.record(call.flow(), "a write waits for space");
+            machine
+                .protections()
+                .record(Protection.SPACE_WAIT, call.flow(), "a write waits for space");
       }
     }
 
@@ -406,9 +416,9 @@ public final class WriteAdmission {
         return false;
       }
       long bytes = backend.accounts().bytes();
-      return bytes > MAX_NEW_ACCOUNTS_BYTES
+      return bytes > maxNewAccountsBytes
           && CommandCodec.read(entry) instanceof CommandCodec.Content.Valid(Command command)
-          && (bytes > MAX_ACCOUNTS_BYTES || Accounts.addsAccount(inner(command)))
+          && (bytes > maxAccountsBytes || Accounts.addsAccount(inner(command)))
           && !opensMembers(inner(command));
     }
 

@@ -12,6 +12,7 @@ import io.kvorum.node.server.pipeline.StateObserver;
 import io.kvorum.node.server.pipeline.StateWaiters;
 import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.transport.http.HttpCall;
+import io.kvorum.node.transport.limits.Machine;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -37,9 +38,10 @@ public final class Authentication implements AutoCloseable {
       long appliedIndex,
       BooleanSupplier drainsClients) {
     this.views = views;
-    this.passwords = new Passwords(settings.bcryptCost());
+    Machine machine = backend.memory().machine();
+    this.passwords = new Passwords(settings.bcryptCost(), machine.cpus());
     long firstSequence = new SecureRandom().nextLong(1, Long.MAX_VALUE / 2);
-    table = new TokenTable(settings.tokenTtl(), System::nanoTime, appliedIndex, firstSequence);
+    table = new TokenTable(settings.tokenTtl(), machine, appliedIndex, firstSequence);
     tokens =
         switch (settings.tokens()) {
           case TokenSpec.Simple _ -> new SimpleTokens(table);

@@ -18,7 +18,6 @@ import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.admission.WriteAdmission;
 import io.kvorum.node.server.status.RaftStatus;
-import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.logging.RejectionLog;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.CallScope;
@@ -79,7 +78,10 @@ final class Logins {
   }
 
   private static ApiError forLogin(CallScope scope, ApiError error) {
-    Protection.maybeRecord(scope.connection(), "Authenticate", error.status());
+    scope
+        .connection()
+        .protections()
+        .maybeRecord(scope.connection(), "Authenticate", error.status());
     boolean passes =
         error.status().getCode() == Status.Code.UNAVAILABLE
             || error == ApiError.DEADLINE_EXCEEDED

@@ -12,9 +12,6 @@ final class Passwords implements AutoCloseable {
   /// The maximum password length that bcrypt uses.
   static final int MAX_BYTES = 72;
 
-  /// Half the cores, so that logins cannot saturate the machine.
-  private static final int COMPARING = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-
   /// Password changes are rare, and a signature takes far less time than a comparison.
   private static final int HASHING = 1;
 
@@ -26,8 +23,8 @@ final class Passwords implements AutoCloseable {
       BCrypt.verifyer(
           BCrypt.Version.VERSION_2A, LongPasswordStrategies.truncate(BCrypt.Version.VERSION_2A));
 
-  /// The threads for [#matches].
-  final Readers comparing = new Readers("passwords-", COMPARING);
+  /// The threads for [#matches]: half the cores, so that logins cannot saturate the machine.
+  final Readers comparing;
 
   /// The threads for [#hash], and for signing tokens.
   final Readers hashing = new Readers("new-passwords-", HASHING);
@@ -35,7 +32,8 @@ final class Passwords implements AutoCloseable {
   /// A dummy hash for unknown users, so that the response time does not reveal which users exist.
   private final String dummyHash;
 
-  Passwords(int cost) {
+  Passwords(int cost, int cpus) {
+    comparing = new Readers("passwords-", Math.max(1, cpus / 2));
     this.cost = cost;
     this.hasher =
         BCrypt.with(

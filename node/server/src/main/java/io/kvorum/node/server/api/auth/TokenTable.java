@@ -9,12 +9,12 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.ReadView;
-import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.proto.peer.TokenUse;
 import io.kvorum.node.proto.peer.TokenUses;
 import io.kvorum.node.server.api.auth.TokenProvider.Resolution;
 import io.kvorum.node.server.pipeline.StateObserver;
 import io.kvorum.node.transport.internals.CurrentExecutor;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.logging.Protection;
 import io.netty.util.concurrent.SingleThreadEventExecutor;
 import java.nio.charset.StandardCharsets;
@@ -45,8 +45,7 @@ public final class TokenTable implements StateObserver {
 
   private static final int PAGE_BYTES = 128 << 10;
 
-  static final long MAX_TOKENS = HeapBudget.OF_PROCESS.maxTokens();
-
+  private final Machine machine;
   private final long ttlNanos;
   private final LongSupplier nanoTime;
   private final Map<Bytes, Entry> entries = new ConcurrentHashMap<>();
@@ -87,9 +86,10 @@ public final class TokenTable implements StateObserver {
 
   /// @param firstSequence positive and random, so that a cursor from before a restart lies outside
   ///   the new sequences
-  TokenTable(Duration ttl, LongSupplier nanoTime, long appliedIndex, long firstSequence) {
+  TokenTable(Duration ttl, Machine machine, long appliedIndex, long firstSequence) {
     this.ttlNanos = ttl.toNanos();
-    this.nanoTime = nanoTime;
+    this.machine = machine;
+    this.nanoTime = machine.clock();
     this.processedIndex = appliedIndex;
     this.lastSequence = firstSequence;
   }
@@ -234,7 +234,7 @@ public final class TokenTable implements StateObserver {
         removeOrPublish(entry, now);
       }
     }
-    if (entries.size() > MAX_TOKENS) {
+    if (entries.size() > machine.heap().maxTokens()) {
       evict(now);
     }
   }
@@ -266,10 +266,12 @@ public final class TokenTable implements StateObserver {
             each -> byUser.computeIfAbsent(each.first.user(), _ -> new ArrayDeque<>()).add(each));
     var users = new PriorityQueue<ArrayDeque<Entry>>(Comparator.comparingInt(all -> -all.size()));
     users.addAll(byUser.values());
-    Protection.TOKENS.record(users.element().element().first.user(), "its oldest tokens end");
+    machine
+        .protections()
+        .record(Protection.TOKENS, users.element().element().first.user(), "its oldest tokens end");
     // Logins go on too, and their tokens are in no queue.
     for (long left = byUser.values().stream().mapToLong(ArrayDeque::size).sum();
-        left > MAX_TOKENS / 10 * 9;
+        left > machine.heap().maxTokens() / 10 * 9;
         left--) {
       ArrayDeque<Entry> most = users.remove();
       remove(most.remove());

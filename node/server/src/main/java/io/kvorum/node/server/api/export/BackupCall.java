@@ -70,7 +70,9 @@ final class BackupCall<T> {
     Thread.ofVirtual()
         .start(() -> {
           if (free.availablePermits() == 0) {
-            Protection.BACKUPS.record(connection, "a backup waits for others to end");
+            connection
+                .protections()
+                .record(Protection.BACKUPS, connection, "a backup waits for others to end");
           }
           if (awaitPlace(free)) {
             Thread.ofPlatform().name("backup").daemon().start(() -> run(free, view, writer));
@@ -127,7 +129,9 @@ final class BackupCall<T> {
                 ++stalledSeconds,
                 othersWait.getAsBoolean(),
                 connection.hasStopped(sentBytes > BUFFER_BYTES ? 10_000 : 2_000))) {
-          Protection.SLOW_CLIENT.record(connection, "it has stopped reading a backup");
+          connection
+              .protections()
+              .record(Protection.SLOW_CLIENT, connection, "it has stopped reading a backup");
           throw new ReaderGoneException("the client stopped reading");
         }
       } catch (InterruptedException _) {

@@ -161,7 +161,9 @@ final class PacedResponse {
           resume();
         });
       } else {
-        Protection.SLOW_CLIENT.record(call.flow(), "the rest of its response is compacted");
+        connection
+            .protections()
+            .record(Protection.SLOW_CLIENT, call.flow(), "the rest of its response is compacted");
         fail(ApiErrors.of(new Outcome.RevisionCompacted(from.compactRevision())));
       }
     } finally {

@@ -10,7 +10,6 @@ import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
-import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.transport.limits.Permit;
@@ -26,9 +25,6 @@ import org.jspecify.annotations.Nullable;
 /// does not fit, and a [LateResponse] reads that from the history. A response that was built is
 /// always sent.
 abstract class WriteCall<T> extends UnaryCall<T> {
-  /// A larger response is better read in chunks, and would delay the entries behind it.
-  private static final long MAX_RESPONSE_BYTES = HeapBudget.OF_PROCESS.applyBytes();
-
   private final long beganNanos = System.nanoTime();
 
   /// False if the response has no keys. Also false for a lock in this process: it reads no values,
@@ -69,6 +65,11 @@ abstract class WriteCall<T> extends UnaryCall<T> {
 
   abstract T response(Outcome.Success success);
 
+  /// A larger response is better read in chunks, and would delay the entries behind it.
+  private long maxResponseBytes() {
+    return backend.memory().machine().heap().applyBytes();
+  }
+
   /// Gives back what an earlier attempt at the write has reserved.
   ///
   /// A large request still holds memory for all its copies (see [Upload]), and half of them are
@@ -87,7 +88,7 @@ abstract class WriteCall<T> extends UnaryCall<T> {
   private boolean maybeReserve(long bytes) {
     spareRequestBytes -= bytes;
     return spareRequestBytes >= 0
-        || (memory.needed() + bytes <= (isOpen() ? MAX_RESPONSE_BYTES : Permit.SMALL_BYTES)
+        || (memory.needed() + bytes <= (isOpen() ? maxResponseBytes() : Permit.SMALL_BYTES)
             && memory.tryAcquire(bytes));
   }
 

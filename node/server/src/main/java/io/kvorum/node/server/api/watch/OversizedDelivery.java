@@ -69,7 +69,10 @@ final class OversizedDelivery {
     }
     var _ = at.takeCollected();
     if (!at.budget().maybeRetry(() -> responses.wake(watcher.stream()), null)) {
-      Protection.RESPONSE_SIZE.record(at.memory.flow(), "a revision is too large for its watch");
+      watcher.stream()
+          .protections()
+          .record(
+              Protection.RESPONSE_SIZE, at.memory.flow(), "a revision is too large for its watch");
       watchers.cancelAsCompacted(
           watcher, at.revision() + 1, CancelReason.OVERSIZED.text(at.revision()));
     }

@@ -87,7 +87,7 @@ final class WatchRequests {
   }
 
   void rejectForMemory(WatchStream stream) {
-    Protection.WATCHERS.record(stream.flow, "a watch is rejected");
+    stream.protections().record(Protection.WATCHERS, stream.flow, "a watch is rejected");
     reject(stream, CancelReason.NO_MEMORY.text());
   }
 
@@ -135,13 +135,17 @@ final class WatchRequests {
       ApiError rejection = rejection(watcher.owner(), watcher.range(), accounts);
       if (rejection != null && rejection != ApiError.PERMISSION_DENIED) {
         // A stream keeps its credentials, so only a new one can go on.
-        Protection.ACCESS_REVOKED.record(stream.flow, "the login of a watch has ended");
+        stream
+            .protections()
+            .record(Protection.ACCESS_REVOKED, stream.flow, "the login of a watch has ended");
         end(stream, CancelReason.LOGIN_ENDED);
         return;
       }
       boolean suspended = watcher.place() == Place.SUSPENDED;
       if (rejection != null && !suspended) {
-        Protection.ACCESS_REVOKED.record(stream.flow, "a watch has lost its permission");
+        stream
+            .protections()
+            .record(Protection.ACCESS_REVOKED, stream.flow, "a watch has lost its permission");
         watchers.suspend(watcher);
       } else if (rejection == null && suspended) {
         watchers.queueRead(watcher);

@@ -6,6 +6,7 @@ import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.ConnectionMemory;
 import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.limits.Permit;
+import io.kvorum.node.transport.logging.Protections;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
@@ -115,6 +116,10 @@ final class WatchStream {
     this.memory = permit();
     this.eventLoop = eventLoop;
     this.client = client;
+  }
+
+  Protections protections() {
+    return connection.protections();
   }
 
   Permit permit() {

@@ -7,13 +7,13 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.kvorum.node.config.StartFailure;
-import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.net.limits.OpenFiles;
 import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.transport.internals.FrameLimits;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.ConnectionLimit;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.port.TimeSlices;
 import io.kvorum.node.transport.rpc.NoCompression;
 import io.kvorum.node.transport.tls.PeerTls;
@@ -56,15 +56,12 @@ public final class PeerPort implements AutoCloseable {
   /// A connection without calls is closed after this time. Members always have a stream open.
   private static final long IDLE_SECONDS = 30;
 
-  /// Concurrent calls per connection. Members open two streams and forward their clients' lease
-  /// calls, which queue above this limit.
-  private static final int MAX_CALLS = HeapBudget.OF_PROCESS.maxPeerCalls();
-
   /// Larger than any message that members send, whatever their `--max-request-bytes`.
   private static final long MIN_LARGEST_BATCH_BYTES = 80 << 20;
 
   private static final int FLOW_CONTROL_WINDOW_BYTES = 8 << 20;
 
+  private final Machine machine;
   private final MemberConfig.Peers config;
   private final int maxRequestBytes;
   private final EventLoopGroup loops;
@@ -75,14 +72,15 @@ public final class PeerPort implements AutoCloseable {
   private @Nullable Server server;
 
   /// Creates the port without opening it. It has an event loop of its own.
-  public PeerPort(MemberConfig.Peers config, int maxRequestBytes) {
-    this(config, maxRequestBytes, null);
+  public PeerPort(Machine machine, MemberConfig.Peers config, int maxRequestBytes) {
+    this(machine, config, maxRequestBytes, null);
   }
 
   /// Creates the port without opening it.
   ///
   /// @param shared an event loop to use instead of an own one; the caller closes it
-  public PeerPort(MemberConfig.Peers config, int maxRequestBytes, @Nullable EventLoop shared) {
+  public PeerPort(
+      Machine machine, MemberConfig.Peers config, int maxRequestBytes, @Nullable EventLoop shared) {
     this.ownsLoop = shared == null;
     this.loops =
         shared != null
@@ -91,11 +89,13 @@ public final class PeerPort implements AutoCloseable {
                 1,
                 new DefaultThreadFactory("peer-io", true),
                 Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+    this.machine = machine;
     this.config = config;
     this.maxRequestBytes = maxRequestBytes;
-    long held = HeapBudget.OF_PROCESS.peerBytes(maxRequestBytes);
+    long held = machine.heap().peerBytes(maxRequestBytes);
     this.connections =
-        new ConnectionLimit("members", OpenFiles.ofProcess().share(), new ClientMemory(held));
+        new ConnectionLimit(
+            "members", OpenFiles.ofProcess().share(), new ClientMemory(machine, held));
   }
 
   /// One thread, shared with Raft.
@@ -140,7 +140,10 @@ public final class PeerPort implements AutoCloseable {
                     config.plain(),
                     maxMessageBytes(),
                     TimeSlices::ofPeer)),
-            MAX_CALLS);
+            // Members open two streams and forward their clients' lease calls, which queue above
+            // this.
+            machine.heap().maxPeerCalls(),
+            machine.heap());
     listen.forEachRemaining(builder::addListenAddress);
     builder
         .bossEventLoopGroup(loops)

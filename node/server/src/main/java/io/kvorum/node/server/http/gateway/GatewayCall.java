@@ -229,7 +229,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
       frame = new byte[] {'{', '}'};
     }
     upload.completed();
-    Message message = MessageReader.read(frame, prototype);
+    Message message = MessageReader.read(frame, prototype, reply.memory().machine());
     if (message.getSerializedSize() > limits.maxMessageBytes()) {
       fail(tooLarge(message.getSerializedSize()));
       return false;

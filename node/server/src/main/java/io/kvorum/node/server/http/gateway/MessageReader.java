@@ -12,7 +12,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.net.limits.RequestLimit;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.ParsedSize;
@@ -57,19 +57,24 @@ final class MessageReader {
   private final JsonParser json;
 
   private final int length;
+  private final Machine machine;
+  private final long maxObjectBytes;
   private long objectBytes;
 
-  private MessageReader(JsonParser json, int length) {
+  private MessageReader(JsonParser json, int length, Machine machine) {
+    this.machine = machine;
+    this.maxObjectBytes = machine.requests().aloneBytes();
     this.json = json;
     this.length = length;
   }
 
   /// Parses a message of the prototype's type.
-  static <M extends Message> M read(byte[] bytes, M prototype) throws MalformedBodyException {
+  static <M extends Message> M read(byte[] bytes, M prototype, Machine machine)
+      throws MalformedBodyException {
     Message.Builder builder = prototype.newBuilderForType();
     CharBuffer text = decoded(bytes);
     try (JsonParser json = JSON.createParser(text.array(), 0, text.limit())) {
-      new MessageReader(json, text.limit()).document(builder);
+      new MessageReader(json, text.limit(), machine).document(builder);
     } catch (IOException _) {
       throw Invariant.unreachable("a parser of an array opens and closes without I/O");
     }
@@ -156,8 +161,10 @@ final class MessageReader {
     return switch (field.getType()) {
       case MESSAGE -> {
         objectBytes += ParsedSize.MESSAGE_BYTES;
-        if (objectBytes > RequestLimit.OF_PROCESS.aloneBytes()) {
-          Protection.REQUEST_SIZE.record(null, "a request has too many fields");
+        if (objectBytes > maxObjectBytes) {
+          machine
+              .protections()
+              .record(Protection.REQUEST_SIZE, null, "a request has too many fields");
           throw new MalformedBodyException(ApiError.REQUEST_TOO_LARGE.text());
         }
         Message.Builder inner = builder.newBuilderForField(field);

@@ -10,6 +10,7 @@ import io.kvorum.node.server.status.LocalStatus.Summary;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.metrics.GrpcMetrics;
 import io.kvorum.node.transport.metrics.MetricsEndpoint;
 import io.kvorum.node.transport.metrics.MetricsText;
@@ -65,8 +66,9 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
     record Running(LocalStatus status) implements Source {}
   }
 
-  public MemberMetrics(boolean extensive, NodeConfig.Comparisons comparisons, Path dataDirectory) {
-    grpc = new GrpcMetrics(registry, extensive);
+  public MemberMetrics(
+      Machine machine, boolean extensive, NodeConfig.Comparisons comparisons, Path dataDirectory) {
+    grpc = new GrpcMetrics(registry, extensive, machine.protections());
     logSync = histogram("etcd_disk_wal_fsync_duration_seconds", "Latency of log syncs to disk.");
     apply =
         histogram(
@@ -95,7 +97,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
     registerFeatures(comparisons);
     registerVolume(dataDirectory.toFile());
     new PeerMetrics(registry, this::member).register();
-    ProcessMetrics.register(registry);
+    ProcessMetrics.register(registry, machine);
   }
 
   /// Starts exporting this member's metrics.

@@ -3,7 +3,6 @@ package io.kvorum.node.server.http.v2;
 import io.kvorum.node.core.health.Need;
 import io.kvorum.node.core.replica.MemberRecord;
 import io.kvorum.node.net.json.JsonObjects;
-import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClusterService;
 import io.kvorum.node.server.api.admission.WriteAdmission;
@@ -77,7 +76,7 @@ public final class V2Api implements HttpHandler {
         (int)
             Math.min(
                 (long) FORM_FACTOR * maxRequestBytes + FORM_OVERHEAD,
-                Math.min(MAX_FORM_BYTES, RequestLimit.OF_PROCESS.aloneBytes()));
+                Math.min(MAX_FORM_BYTES, backend.memory().machine().requests().aloneBytes()));
 
     keys =
         new V2KeysHandler.Parts(

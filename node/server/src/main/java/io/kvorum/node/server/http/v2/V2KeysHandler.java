@@ -7,7 +7,6 @@ import io.kvorum.node.core.kv.model.V2Event;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
-import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.admission.WriteAdmission;
@@ -21,7 +20,6 @@ import io.kvorum.node.transport.http.HttpReply;
 import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.limits.ReadBudget;
 import io.kvorum.node.transport.limits.Upload;
-import io.kvorum.node.transport.logging.Protection;
 import io.kvorum.node.transport.port.LoopRounds;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.ApiErrors;
@@ -111,7 +109,7 @@ final class V2KeysHandler extends BufferedBody {
           (call.method().equals("PUT") || call.method().equals("POST"))
               && call.header("content-type").toLowerCase(Locale.ROOT).startsWith(FORM);
       var form = new Form(hasForm ? body : new byte[0], call.rawQuery());
-      if (form.escapedBytes() > RequestLimit.OF_PROCESS.replicatedBytes()) {
+      if (form.escapedBytes() > reply.memory().machine().requests().replicatedBytes()) {
         tooLong();
         return;
       }
@@ -440,7 +438,7 @@ final class V2KeysHandler extends BufferedBody {
   }
 
   private void internal(ApiError error) {
-    Protection.maybeRecord(reply.memory(), "API v2", error.status());
+    reply.memory().protections().maybeRecord(reply.memory(), "API v2", error.status());
     reject(V2Error.internal(error.text()));
   }
 

@@ -4,6 +4,7 @@ import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.transport.limits.FairQueue;
 import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.logging.Protection;
+import io.kvorum.node.transport.logging.Protections;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -52,6 +53,7 @@ public final class WriteScheduler<T> {
   private static final int MIN_COPIES = 4;
 
   private final long maxBytes;
+  private final Protections protections;
   private final WritePacer pacer = new WritePacer();
   private final Map<Key, WriteFlow<T>> flows = new LinkedHashMap<>();
 
@@ -117,7 +119,8 @@ public final class WriteScheduler<T> {
   }
 
   /// @param maxBytes the limit for all writes in flight
-  public WriteScheduler(long maxBytes) {
+  public WriteScheduler(long maxBytes, Protections protections) {
+    this.protections = protections;
     this.maxBytes = Math.min(maxBytes, MAX_BYTES_IN_FLIGHT);
   }
 
@@ -242,7 +245,7 @@ public final class WriteScheduler<T> {
 
   private T dequeued(WriteFlow<T> flow, Ticket<T> ticket) {
     if ((tick - ticket.queuedTick) * TICK_MILLIS > Protection.NOTICEABLE_WAIT.toMillis()) {
-      Protection.WRITE_WAIT.record(ticket.client, "a write has waited for its turn");
+      protections.record(Protection.WRITE_WAIT, ticket.client, "a write has waited for its turn");
     }
     flow.waiting.remove(ticket);
     return ticket.write;

@@ -23,8 +23,7 @@ public final class MemberDisk {
   /// Applying a log of one part in this many of the state costs about as much as a snapshot.
   private static final int LOGS_PER_STATE = 4;
 
-  private static final long MAX_LOG_BYTES = HeapBudget.OF_PROCESS.maxLogBytes();
-
+  private final long maxLogBytes;
   private final Path state;
   private final Path log;
   private final StateHolder stateHolder;
@@ -36,7 +35,9 @@ public final class MemberDisk {
       DataDirectory.Directories directories,
       StateHolder stateHolder,
       DiskReserve reserve,
-      DiskBudget budget) {
+      DiskBudget budget,
+      HeapBudget heap) {
+    maxLogBytes = heap.maxLogBytes();
     state = directories.state();
     log = directories.log();
     this.stateHolder = stateHolder;
@@ -65,7 +66,7 @@ public final class MemberDisk {
     Disk disk = DiskReserve.diskOf(log);
     long usual = disk.logBytes();
     long spare = Math.min(disk.spareBytes(), budget.usable().spareBytes());
-    long most = Math.min(Math.max(usual, spare), MAX_LOG_BYTES);
+    long most = Math.min(Math.max(usual, spare), maxLogBytes);
     long lagging = Math.min(Math.min(usual, most), stateBytes / LOGS_PER_STATE);
     return new LogRetention.Excess(
         entries.excessIndex(usual),

@@ -23,6 +23,7 @@ import io.kvorum.node.server.pipeline.scheduling.Allowance;
 import io.kvorum.node.server.pipeline.scheduling.WriteScheduler;
 import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.transport.logging.Protection;
+import io.kvorum.node.transport.logging.Protections;
 import io.kvorum.node.transport.rpc.ApiError;
 import java.time.Duration;
 import java.util.List;
@@ -79,7 +80,11 @@ public final class SpaceGuard implements WriteAdmission.Space {
   ///
   /// @param freeSpace gives up what the member keeps for others, as far as the disk needs it
   public record Parts(
-      LatestView views, MemberDisk disk, Runnable freeSpace, Consumer<Throwable> onFailure) {}
+      LatestView views,
+      MemberDisk disk,
+      Runnable freeSpace,
+      Protections protections,
+      Consumer<Throwable> onFailure) {}
 
   public SpaceGuard(RaftStatus raft, Proposer proposer, NodeConfig.Limits limits, Parts parts) {
     this.raft = raft;
@@ -176,8 +181,12 @@ public final class SpaceGuard implements WriteAdmission.Space {
             if (maybeCharge(this, command, view)) {
               propose.run();
             } else {
-              Protection.DELETION_TOO_LARGE.record(
-                  null, "the disk has no room to delete the keys of an expired lease");
+              parts
+                  .protections()
+                  .record(
+                      Protection.DELETION_TOO_LARGE,
+                      null,
+                      "the disk has no room to delete the keys of an expired lease");
             }
           }
         });

@@ -12,9 +12,12 @@ import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.net.dns.Hosts;
+import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.net.time.GoDuration;
 import io.kvorum.node.server.FuzzedStore;
 import io.kvorum.node.server.api.PeerUrls;
+import io.kvorum.node.transport.limits.Machine;
+import io.kvorum.node.transport.logging.Protections;
 import io.kvorum.testkit.fuzz.FuzzTarget;
 import io.kvorum.testkit.fuzz.FuzzedParser;
 import java.io.IOException;
@@ -112,7 +115,13 @@ final class MemberTextFuzzTest extends FuzzTarget {
     var spec = new TokenSpec.Jwt("", secret.toString(), SignMethod.HS256, Duration.ofMinutes(5));
     JwtKeys keys = JwtKeys.read(spec);
     var jwt = new JwtTokens(spec, keys, () -> 1_000);
-    var simple = new SimpleTokens(new TokenTable(spec.ttl(), () -> 0, 5, 1));
+    var simple =
+        new SimpleTokens(
+            new TokenTable(
+                spec.ttl(),
+                new Machine(HeapBudget.ofProcess(), 2, () -> 0, new Protections()),
+                5,
+                1));
     Accounts accounts = Accounts.read(FuzzedStore.filled().store().latest());
     return FuzzedParser.ofText(
             text -> {
@@ -130,7 +139,7 @@ final class MemberTextFuzzTest extends FuzzTarget {
 
   /// A client may send a hash in place of a password. A higher cost than 4 is slow by design.
   private static FuzzedParser passwordHashes() {
-    var passwords = new Passwords(4);
+    var passwords = new Passwords(4, 2);
     return FuzzedParser.ofText(hash ->
             assertThat(passwords.matches("wrong", hash.replaceAll("\\$[+\\d]\\d\\$", "\\$04\\$")))
                 .isFalse())

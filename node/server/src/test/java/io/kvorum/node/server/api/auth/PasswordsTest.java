@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.node.server.api.Readers;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.Flow;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.rpc.CallScope;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -23,7 +24,7 @@ final class PasswordsTest {
   private final Semaphore turns = new Semaphore(0);
   private final BlockingQueue<String> done = new LinkedBlockingQueue<>();
 
-  private final ClientMemory memory = new ClientMemory(1 << 30);
+  private final ClientMemory memory = new ClientMemory(Machine.ofProcess(), 1 << 30);
 
   private void offer(Readers threads, Flow flow, Runnable work) {
     var call = CallScope.withoutCancellation(memory.own());
@@ -53,7 +54,7 @@ final class PasswordsTest {
   @CsvSource({"1, loud", "100, quiet"})
   void unknownUsers_keepNoOtherConnectionOrAddressWaiting(int connections, String address)
       throws Exception {
-    try (var passwords = new Passwords(4)) {
+    try (var passwords = new Passwords(4, 2)) {
       crowd(passwords, connections);
       offer(passwords.comparing, new Flow(address, this, "", ""), () -> done.add("root"));
       // Those whose turn it was are served to the end, and so are the first two in line.
@@ -64,7 +65,7 @@ final class PasswordsTest {
 
   @Test
   void emptyPassword_getsAHashThatAdmitsNobody() {
-    try (var passwords = new Passwords(4)) {
+    try (var passwords = new Passwords(4, 2)) {
       assertThat(passwords.matches("", passwords.rehash("", ""))).isFalse();
       assertThat(passwords.matches("", passwords.rehash("", passwords.hash("")))).isFalse();
       assertThat(passwords.matches("", passwords.rehash("\0\0", ""))).isFalse();
@@ -74,7 +75,7 @@ final class PasswordsTest {
   /// 0.1.0 and etcd store such a hash.
   @Test
   void hashOfAnEmptyPassword_admitsNobody() {
-    try (var passwords = new Passwords(4)) {
+    try (var passwords = new Passwords(4, 2)) {
       String stored = passwords.hash("");
       assertThat(List.of("", "\0", "\0".repeat(72) + "x"))
           .noneMatch(password -> passwords.matches(password, stored));
@@ -83,7 +84,7 @@ final class PasswordsTest {
 
   @Test
   void whoIsKnown_doesNotWaitBehindUnknownUsers() throws Exception {
-    try (var passwords = new Passwords(4)) {
+    try (var passwords = new Passwords(4, 2)) {
       crowd(passwords, 1);
       offer(passwords.hashing, Flow.of("root"), () -> done.add("root"));
       assertThat(next()).isEqualTo("root");

@@ -11,8 +11,11 @@ import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.proto.peer.TokenUses;
 import io.kvorum.node.server.api.auth.TokenProvider.Resolution;
+import io.kvorum.node.transport.limits.Machine;
+import io.kvorum.node.transport.logging.Protections;
 import io.kvorum.testkit.Seeds;
 import io.netty.util.concurrent.DefaultEventExecutor;
 import java.time.Duration;
@@ -20,12 +23,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// When a token is valid at members that read each other's tables.
 final class TokenTableTest {
+  private static final HeapBudget HEAP = new HeapBudget(16 << 20);
   private static final Duration TTL = Duration.ofSeconds(60);
   private static final long SECOND = 1_000_000_000;
   private static final long APPLIED = 10;
@@ -49,19 +54,19 @@ final class TokenTableTest {
 
   @Test
   void fullTable_endsTheOldestTokensOfTheUserWithTheMost() {
-    var table = new TokenTable(TTL, () -> nanos++, APPLIED, 1);
+    var table = new TokenTable(TTL, machine(() -> nanos++), APPLIED, 1);
     apply(new AuthCommand.UserAdd("other", "hash", false));
     table.forwarded(
         new Outcome.Authenticated(0, "other", TokenTable.digest(SECRET), accounts().revision(), 1));
     Accounts accounts = accounts();
-    for (long i = TokenTable.MAX_TOKENS; i > 0; i--) {
+    for (long i = HEAP.maxTokens(); i > 0; i--) {
       table.forwarded(
           new Outcome.Authenticated(0, "root", TokenTable.digest("t" + i), accounts.revision(), 1));
     }
 
     table.sweep();
 
-    assertThat(table.belongsTo("t" + TokenTable.MAX_TOKENS, "root", accounts)).isFalse();
+    assertThat(table.belongsTo("t" + HEAP.maxTokens(), "root", accounts)).isFalse();
     assertThat(table.belongsTo("t1", "root", accounts)).isTrue();
     assertThat(table.belongsTo(SECRET, "other", accounts)).isTrue();
   }
@@ -69,7 +74,7 @@ final class TokenTableTest {
   /// The Raft loop takes the table's lock for logins and for the other members' polls.
   @Test
   void sweep_needsNoLock_forTokensThatItLeavesAlone() {
-    var table = new TokenTable(TTL, () -> nanos, APPLIED, 1);
+    var table = new TokenTable(TTL, machine(() -> nanos), APPLIED, 1);
     table.issued(login(SECRET, APPLIED), SECRET, "password");
 
     synchronized (table) {
@@ -79,7 +84,7 @@ final class TokenTableTest {
 
   @Test
   void sweep_refusesToRunOnAnEventLoop() {
-    var table = new TokenTable(TTL, () -> nanos, APPLIED, 1);
+    var table = new TokenTable(TTL, machine(() -> nanos), APPLIED, 1);
     var loop = new DefaultEventExecutor();
     try {
       assertThat(loop.submit(table::sweep).awaitUninterruptibly().cause())
@@ -181,7 +186,7 @@ final class TokenTableTest {
   }
 
   private TokenTable member(long firstSequence) {
-    return new TokenTable(TTL, () -> nanos, APPLIED, firstSequence);
+    return new TokenTable(TTL, machine(() -> nanos), APPLIED, firstSequence);
   }
 
   private boolean isValid(TokenTable table) {
@@ -201,5 +206,9 @@ final class TokenTableTest {
     long index = kv.appliedIndex() + 1;
     var command = new Command.OnBehalf(Identity.CLUSTER, change);
     kv.apply(List.of(new Committed.CommandEntry(index, 1, CommandCodec.encode(index, command))));
+  }
+
+  private static Machine machine(LongSupplier clock) {
+    return new Machine(HEAP, 2, clock, new Protections());
   }
 }

@@ -18,6 +18,7 @@ import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.server.api.EncodedMarshaller;
 import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.limits.Permit;
 import io.kvorum.node.transport.limits.ReadBudget;
 import io.kvorum.testkit.Seeds;
@@ -54,7 +55,7 @@ final class ListingsTest {
     ReadView view = kv.view();
 
     Member(long capacity, Duration maxPause) {
-      memory = new ClientMemory(capacity);
+      memory = new ClientMemory(Machine.ofProcess(), capacity);
       listings = new Listings(new PageCounts(), memory, maxPause, reader);
       apply(IntStream.range(0, KEYS).mapToObj(number -> put(number, 1_000)).toList());
     }

@@ -10,6 +10,7 @@ import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.api.OpenStreams;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.Flow;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.node.transport.rpc.CallScope;
 import java.util.ArrayDeque;
@@ -202,7 +203,8 @@ final class KeepAlivesTest {
           new KeepAlives(this, KeepAlivesTest.this::renew, flow, loop::add, backlog, () -> nanos);
       LongStream.of(ids).forEach(unread::add);
       stream.start(
-          new OpenStreams(), CallScope.withoutCancellation(new ClientMemory(1 << 20).own()));
+          new OpenStreams(),
+          CallScope.withoutCancellation(new ClientMemory(Machine.ofProcess(), 1 << 20).own()));
     }
 
     /// As gRPC does, it delivers what has arrived before the loop's next task.

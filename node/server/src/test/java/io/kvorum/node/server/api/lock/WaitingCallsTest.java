@@ -8,6 +8,7 @@ import io.grpc.stub.StreamObserver;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.server.api.OpenStreams;
 import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.rpc.CallScope;
 import io.kvorum.testkit.Await;
 import java.time.Duration;
@@ -17,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 final class WaitingCallsTest {
-  private final ClientMemory memory = new ClientMemory(1 << 20);
+  private final ClientMemory memory = new ClientMemory(Machine.ofProcess(), 1 << 20);
   private final WaitingCalls calls = new WaitingCalls(new OpenStreams());
   private final CompletableFuture<Boolean> write = new CompletableFuture<>();
 

@@ -25,6 +25,7 @@ import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.ConnectionMemory;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.rpc.RequestDecoding;
 import java.io.ByteArrayInputStream;
 import java.lang.reflect.Proxy;
@@ -44,7 +45,7 @@ final class AuditedMaintenanceTest {
 
   private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
   private final AuditLog audit = new AuditLog(AuditLevel.ADMINISTRATION, lines::add);
-  private final ClientMemory memory = new ClientMemory(1 << 20);
+  private final ClientMemory memory = new ClientMemory(Machine.ofProcess(), 1 << 20);
   private final List<Request> submitted = new ArrayList<>();
   private final CompletableFuture<Boolean> defragmented = new CompletableFuture<>();
 
@@ -121,7 +122,8 @@ final class AuditedMaintenanceTest {
             "3.6.0",
             new TransferThrottle(0),
             new Defragmentation(defragmented::join, new MemberCounters()));
-    return RequestDecoding.of(ServerInterceptors.intercept(maintenance, audit));
+    return RequestDecoding.of(
+        ServerInterceptors.intercept(maintenance, audit), Machine.ofProcess());
   }
 
   private final class Client<Q, S> extends ServerCall<Q, S> {

@@ -20,6 +20,7 @@ import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.Flow;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.rpc.CallScope;
 import io.kvorum.node.transport.rpc.ClientIdentity;
 import io.netty.util.concurrent.ImmediateEventExecutor;
@@ -54,7 +55,7 @@ final class WatchHubFixture implements WatchSource {
   }
 
   WatchHubFixture(ApplyBounds bounds, long memoryBytes) {
-    memory = new ClientMemory(memoryBytes);
+    memory = new ClientMemory(Machine.ofProcess(), memoryBytes);
     this.bounds = bounds;
     kv = KvStateMachine.open(store, bounds);
     view = kv.view();

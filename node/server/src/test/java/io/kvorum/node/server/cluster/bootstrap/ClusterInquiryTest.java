@@ -13,6 +13,7 @@ import io.kvorum.node.server.cluster.peer.GrpcClusterProbe;
 import io.kvorum.node.server.cluster.peer.PeerPort;
 import io.kvorum.node.server.cluster.peer.Sidecar;
 import io.kvorum.node.server.config.MemberConfig;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Loopback;
 import java.io.IOException;
@@ -233,6 +234,7 @@ final class ClusterInquiryTest {
         new InetSocketAddress(InetAddress.ofLiteral(Loopback.next(PORT)), PORT);
     private final PeerPort port =
         new PeerPort(
+            Machine.ofProcess(),
             new MemberConfig.Peers(
                 List.of(address), false, List.of(), true, false, Optional.empty()),
             1_500_000);

@@ -11,6 +11,7 @@ import io.kvorum.node.proto.peer.Handshake;
 import io.kvorum.node.proto.peer.MessageBatch;
 import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.server.config.MemberConfig;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Loopback;
 import java.net.InetAddress;
@@ -36,10 +37,12 @@ final class PeerLinkTest {
       new InetSocketAddress(InetAddress.ofLiteral(Loopback.next(PORT)), PORT);
   private final PeerPort member =
       new PeerPort(
+          Machine.ofProcess(),
           new MemberConfig.Peers(List.of(address), false, List.of(), true, false, Optional.empty()),
           1_500_000);
   private final PeerPort own =
       new PeerPort(
+          Machine.ofProcess(),
           new MemberConfig.Peers(List.of(), false, List.of(), true, false, Optional.empty()),
           1_500_000);
   private final BlockingQueue<StreamObserver<Handshake>> streams = new LinkedBlockingQueue<>();

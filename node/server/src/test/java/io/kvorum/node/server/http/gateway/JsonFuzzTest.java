@@ -7,6 +7,7 @@ import io.kvorum.node.proto.etcd.MemberUpdateRequest;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.server.FuzzedStore;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.testkit.fuzz.FuzzTarget;
 import io.kvorum.testkit.fuzz.FuzzedParser;
 import io.netty.buffer.ByteBuf;
@@ -17,6 +18,7 @@ import java.util.stream.Stream;
 
 /// Bodies of the JSON gateway. A message that was read is the same after it is written and read.
 final class JsonFuzzTest extends FuzzTarget {
+  private static final Machine MACHINE = Machine.ofProcess();
 
   private static final int MAX_VALUE_BYTES = 4_096;
 
@@ -45,12 +47,12 @@ final class JsonFuzzTest extends FuzzTarget {
     for (byte[] chunk : split(body)) {
       frames.add(chunk);
       for (byte[] value = frames.poll(); value != null; value = frames.poll()) {
-        Message message = MessageReader.read(value, type);
-        assertThat(MessageReader.read(written(message), type)).isEqualTo(message);
+        Message message = MessageReader.read(value, type, MACHINE);
+        assertThat(MessageReader.read(written(message), type, MACHINE)).isEqualTo(message);
       }
     }
     if (frames.length() > 0) {
-      MessageReader.read(frames.rest(), type);
+      MessageReader.read(frames.rest(), type, MACHINE);
     }
   }
 

@@ -14,6 +14,7 @@ import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
 import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.testkit.Seeds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// The JSON of messages: what is written can be read, and nothing that is sent breaks the reader.
 final class JsonTest {
+  private static final Machine MACHINE = Machine.ofProcess();
 
   private static final List<Message> PROTOTYPES =
       List.of(
@@ -48,7 +50,7 @@ final class JsonTest {
         random -> {
           Message message = message(PROTOTYPES.get(random.nextInt(PROTOTYPES.size())), random, 4);
           byte[] json = written(message).toByteArray();
-          assertThat(MessageReader.read(json, message.getDefaultInstanceForType()))
+          assertThat(MessageReader.read(json, message.getDefaultInstanceForType(), MACHINE))
               .as(new String(json, StandardCharsets.UTF_8))
               .isEqualTo(message);
         });
@@ -65,7 +67,7 @@ final class JsonTest {
             json = damaged(json, random);
           }
           try {
-            var _ = MessageReader.read(json, message.getDefaultInstanceForType());
+            var _ = MessageReader.read(json, message.getDefaultInstanceForType(), MACHINE);
           } catch (MalformedBodyException rejected) {
             assertThat(rejected).hasMessageStartingWith("invalid JSON at ");
           }
@@ -167,7 +169,7 @@ final class JsonTest {
     try {
       actual =
           MessageReader.read(
-                  json.getBytes(StandardCharsets.UTF_8), RangeRequest.getDefaultInstance())
+                  json.getBytes(StandardCharsets.UTF_8), RangeRequest.getDefaultInstance(), MACHINE)
               .toString()
               .strip()
               .replace('\n', ' ');
@@ -183,9 +185,9 @@ final class JsonTest {
     byte[] halfAPair = "{\"name\":\"\\uD800\"}".getBytes(StandardCharsets.US_ASCII);
     byte[] latin = "{\"name\":\"ä\"}".getBytes(StandardCharsets.ISO_8859_1);
 
-    assertThatThrownBy(() -> MessageReader.read(halfAPair, user))
+    assertThatThrownBy(() -> MessageReader.read(halfAPair, user, MACHINE))
         .hasMessageEndingWith("half a surrogate pair in the field name");
-    assertThatThrownBy(() -> MessageReader.read(latin, user))
+    assertThatThrownBy(() -> MessageReader.read(latin, user, MACHINE))
         .hasMessage("invalid JSON at byte 9: not UTF-8");
   }
 
@@ -194,7 +196,9 @@ final class JsonTest {
     String deep = "{\"other\":" + "[".repeat(200_000);
     assertThatThrownBy(() ->
             MessageReader.read(
-                deep.getBytes(StandardCharsets.US_ASCII), RangeRequest.getDefaultInstance()))
+                deep.getBytes(StandardCharsets.US_ASCII),
+                RangeRequest.getDefaultInstance(),
+                MACHINE))
         .hasMessageEndingWith("nested too deeply");
   }
 

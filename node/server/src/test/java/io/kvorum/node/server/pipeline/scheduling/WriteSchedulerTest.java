@@ -6,6 +6,7 @@ import io.kvorum.node.server.pipeline.scheduling.WriteCost.Kind;
 import io.kvorum.node.server.pipeline.scheduling.WriteScheduler.Offer;
 import io.kvorum.node.server.pipeline.scheduling.WriteScheduler.Ticket;
 import io.kvorum.node.transport.limits.Flow;
+import io.kvorum.node.transport.logging.Protections;
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -28,7 +29,7 @@ final class WriteSchedulerTest {
   private static final WriteCost SMALL = put(300);
   private static final WriteCost LARGE = put(500_000);
 
-  private final WriteScheduler<String> scheduler = new WriteScheduler<>(1 << 20);
+  private final WriteScheduler<String> scheduler = new WriteScheduler<>(1 << 20, new Protections());
 
   private static WriteCost put(int bytes) {
     return new WriteCost(Kind.storing(bytes), bytes, bytes, 0, 0);
@@ -66,7 +67,7 @@ final class WriteSchedulerTest {
     Cluster(Allowance allowance, long roundTrip) {
       this.roundTrip = roundTrip;
       for (int i = 0; i < MEMBERS; i++) {
-        members.add(new WriteScheduler<>(RAFT_BYTES));
+        members.add(new WriteScheduler<>(RAFT_BYTES, new Protections()));
       }
       tick(allowance, 0);
     }

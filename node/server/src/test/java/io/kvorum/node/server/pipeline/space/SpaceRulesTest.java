@@ -10,6 +10,7 @@ import io.kvorum.node.server.pipeline.scheduling.Allowance;
 import io.kvorum.node.server.pipeline.scheduling.WriteCost;
 import io.kvorum.node.server.pipeline.scheduling.WriteScheduler;
 import io.kvorum.node.transport.limits.Flow;
+import io.kvorum.node.transport.logging.Protections;
 import io.kvorum.testkit.Seeds;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,7 +42,7 @@ final class SpaceRulesTest {
           var pressure = new HistoryPressure(WINDOW, QUOTA);
           var schedulers = new ArrayList<WriteScheduler<Integer>>();
           for (int i = 0; i < MEMBERS; i++) {
-            schedulers.add(new WriteScheduler<>(QUOTA));
+            schedulers.add(new WriteScheduler<>(QUOTA, new Protections()));
           }
           var waiting = new HashMap<Integer, WriteScheduler.Ticket<Integer>>();
           var cost = new WriteCost(WriteCost.Kind.LARGE, (int) valueBytes, valueBytes, 0, 0);
