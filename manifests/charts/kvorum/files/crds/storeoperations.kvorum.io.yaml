@@ -171,9 +171,10 @@ spec:
                         minimum: 1.0
                         type: integer
                       image:
-                        description: 'Kvorum''s store image, with tag or digest. Default:
-                          the members'' image; with the engine Etcd, the store image
-                          of the operator''s version.'
+                        description: 'Kvorum''s store image, with tag or digest. Do
+                          not name one that is older than the operator. Default: that
+                          of the operator''s version, or the members'' image if that
+                          is as new.'
                         maxLength: 512
                         pattern: ^[a-z0-9][A-Za-z0-9._:/@-]*$
                         type: string
@@ -741,9 +742,10 @@ spec:
                         minimum: 1.0
                         type: integer
                       image:
-                        description: 'Kvorum''s store image, with tag or digest. Default:
-                          the members'' image; with the engine Etcd, the store image
-                          of the operator''s version.'
+                        description: 'Kvorum''s store image, with tag or digest. Do
+                          not name one that is older than the operator. Default: that
+                          of the operator''s version, or the members'' image if that
+                          is as new.'
                         maxLength: 512
                         pattern: ^[a-z0-9][A-Za-z0-9._:/@-]*$
                         type: string

@@ -54,7 +54,7 @@ template:
           secretKeyRef:
             key: "backup-password"
             name: "demo-peer-bundle"
-      image: "ghcr.io/kvorum/store:1"
+      image: "ghcr.io/kvorum/store:0.2.0"
       imagePullPolicy: "IfNotPresent"
       name: "store"
       resources:

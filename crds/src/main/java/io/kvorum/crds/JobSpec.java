@@ -10,13 +10,13 @@ import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.ResourceRequirements;
 import org.jspecify.annotations.Nullable;
 
-/// Customizes a Job. Its Pod starts from the members' image, resources and `podTemplate`.
+/// Customizes a Job. Its Pod starts from the members' resources and `podTemplate`.
 @ApiType
 public record JobSpec(
     @Size(max = 512)
         @Pattern("^[a-z0-9][A-Za-z0-9._:/@-]*$")
         @JsonPropertyDescription(
-            "Kvorum's store image, with tag or digest. Default: the members' image; with the engine Etcd, the store image of the operator's version.")
+            "Kvorum's store image, with tag or digest. Do not name one that is older than the operator. Default: that of the operator's version, or the members' image if that is as new.")
         @Nullable String image,
     @JsonPropertyDescription(
             "CPU and memory of the Pod. Default: the members'. A Job that fills a member's volume gets at least a member's requests, unless it runs beside an old member.")

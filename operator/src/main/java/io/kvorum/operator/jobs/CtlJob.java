@@ -222,7 +222,7 @@ public final class CtlJob {
     if (s3 == null) {
       String claim = Objects.requireNonNull(destination.volume()).claimName();
       mountClaim("destination", claim, CLAIMS + claim, false);
-      // Another Job may run as another user. This is no flag, because an older ctl would reject it.
+      // Another Job may run as another user.
       variables.add(new EnvVar("KVORUM_BACKUP_GROUP_ACCESS", "true", null));
       choices.add("destination.volume");
       return;

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.fabric8.kubernetes.api.model.ContainerState;
 import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
+import io.fabric8.kubernetes.api.model.ContainerStateWaiting;
 import io.fabric8.kubernetes.api.model.ContainerStatus;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
@@ -38,6 +39,9 @@ final class JobMapper {
 
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Set<String> STARTING = Set.of("ContainerCreating", "PodInitializing");
+
+  private static final Set<String> NO_IMAGE =
+      Set.of("ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull");
 
   /// A deletion that is this late waits for a node that does not answer.
   private static final Duration DELETION_LIMIT = Duration.ofMinutes(2);
@@ -125,7 +129,8 @@ final class JobMapper {
     return new JobState.Failed(
         Reason.JOB_FAILED,
         ("ctl ended with exit code %d and no result; see kubectl logs %s -n %s."
-                + " If its image is too old for the command, set job.image")
+                + " If job.image or the cluster's image.digest names an image that is older than"
+                + " the operator, update it")
             .formatted(end.getExitCode(), pod.getName(), pod.getNamespace()));
   }
 
@@ -190,7 +195,7 @@ final class JobMapper {
           container(pod)
               .map(ContainerState::getWaiting)
               .filter(each -> each.getReason() != null && !STARTING.contains(each.getReason()))
-              .map(each -> Objects.requireNonNullElse(each.getMessage(), each.getReason()))
+              .map(JobMapper::obstacle)
               .or(() -> warning.apply(pod)));
     }
     String why = warning.apply(pod).orElse(unscheduled.get().getMessage());
@@ -200,6 +205,14 @@ final class JobMapper {
             : "";
     return new JobState.Waiting(
         Reason.UNSCHEDULABLE, "Job %s waits for a node: %s%s".formatted(name, why, hint), true);
+  }
+
+  /// After the operator's upgrade, a private registry may lack the [JobImage].
+  private static String obstacle(ContainerStateWaiting container) {
+    String why = Objects.requireNonNullElse(container.getMessage(), container.getReason());
+    return NO_IMAGE.contains(container.getReason())
+        ? why + "; push that image, check the cluster's image.pullSecrets, or set job.image"
+        : why;
   }
 
   private static JobState waiting(String job, Optional<String> obstacle) {

@@ -10,7 +10,6 @@ import io.fabric8.kubernetes.api.model.ResourceRequirements;
 import io.fabric8.kubernetes.api.model.Volume;
 import io.fabric8.kubernetes.api.model.VolumeBuilder;
 import io.fabric8.kubernetes.api.model.VolumeMount;
-import io.kvorum.crds.Api;
 import io.kvorum.crds.JobSpec;
 import io.kvorum.crds.MetadataSpec;
 import io.kvorum.crds.PodTemplateSpec;
@@ -147,7 +146,7 @@ final class JobPod {
             command
                 .edit()
                 .withName(store.getName())
-                .withImage(setting(JobSpec::image).orElseGet(this::image))
+                .withImage(setting(JobSpec::image).orElseGet(() -> JobImage.of(settings)))
                 .withImagePullPolicy(store.getImagePullPolicy())
                 .withCommand("ctl")
                 .withResources(store.getResources())
@@ -172,12 +171,6 @@ final class JobPod {
                 .add(new VolumeBuilder().withName(name).withNewEmptyDir().endEmptyDir().build());
           }
         });
-  }
-
-  private String image() {
-    return settings.runsEtcd()
-        ? settings.policy().storeRepository() + ":" + Api.STORE_VERSION
-        : settings.image();
   }
 
   /// The fields with which the user overrides more than the Pod's scheduling.

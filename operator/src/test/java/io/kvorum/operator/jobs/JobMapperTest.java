@@ -26,6 +26,9 @@ final class JobMapperTest {
           ``       | ``                                                           | no quota   | cannot start: no quota
           ``       | waiting: {reason: ContainerCreating}                         | no Secret  | cannot start: no Secret
           ``       | waiting: {reason: CreateContainerConfigError, message: keys} | ``         | cannot start: keys
+          ``       | waiting: {reason: ImagePullBackOff, message: no store:2}     | ``         | cannot start: no store:2; push that image
+          ``       | waiting: {reason: ErrImageNeverPull, message: no store:2}    | ``         | or set job.image
+          ``       | terminated: {exitCode: 1}                                    | ``         | older than the operator
           ``       | running: {}                                                  | old news   | Running[pod=p]
           ``       | terminated: {exitCode: 0, message: '{"revision":7}'}         | ``         | Succeeded[result={"revision":7}]
           ``       | terminated: {exitCode: 0, message: '{"revision":'}           | ``         | JOB_FAILED

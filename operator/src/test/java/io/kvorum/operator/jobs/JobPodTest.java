@@ -3,9 +3,11 @@ package io.kvorum.operator.jobs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Container;
+import io.fabric8.kubernetes.api.model.LocalObjectReference;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.Api;
 import io.kvorum.crds.BackupDestination;
 import io.kvorum.crds.JobSpec;
 import io.kvorum.operator.Demo;
@@ -17,6 +19,8 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// A Job's Pod starts from the members' settings.
 final class JobPodTest {
@@ -41,6 +45,42 @@ final class JobPodTest {
         .build(Demo.cluster(cluster), "job")
         .getSpec()
         .getTemplate();
+  }
+
+  /// `OWN` stands for the operator's version, and `STORE` for its `--store-repository`.
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          version: 0.1.0                                                  | STORE:OWN
+          version: v0.1.10-patched                                        | STORE:OWN
+          version: latest                                                 | STORE:OWN
+          version: '20270108'                                             | STORE:OWN
+          version: 0.1.0, image: {repository: 'own:5000/store'}           | own:5000/store:OWN
+          version: 0.1.0, image: {digest: 'sha256:1'}                     | STORE:OWN
+          version: OWN, image: {digest: 'sha256:1'}                       | STORE@sha256:1
+          version: OWN-patched                                            | STORE:OWN-patched
+          version: 0.100.0                                                | STORE:0.100.0
+          version: 10.0.0, image: {repository: own, digest: 'sha256:1'}   | own@sha256:1
+          engine: Etcd, version: v3.6.5, image: {repository: quay.io/etcd} | STORE:OWN
+          version: 0.1.0, job: {image: 'tools:1'}                         | tools:1
+          """)
+  void image_isNeverOlderThanTheOperator_unlessTheUserNamesIt(String cluster, String image) {
+    PodSpec pod = pod(cluster.replace("OWN", Api.STORE_VERSION), "").getSpec();
+
+    assertThat(pod.getContainers().getFirst().getImage())
+        .isEqualTo(
+            image.replace("OWN", Api.STORE_VERSION).replace("STORE", PodPolicy.DEFAULT_REPOSITORY));
+  }
+
+  @Test
+  void image_isPulledAsThatOfTheMembers() {
+    PodSpec pod =
+        pod("version: 0.1.0, image: {pullPolicy: Never, pullSecrets: [{name: own}]}", "").getSpec();
+
+    assertThat(pod.getImagePullSecrets()).containsExactly(new LocalObjectReference("own"));
+    assertThat(pod.getContainers().getFirst().getImagePullPolicy()).isEqualTo("Never");
   }
 
   @Test
