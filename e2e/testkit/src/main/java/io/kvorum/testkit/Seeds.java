@@ -1,5 +1,8 @@
 package io.kvorum.testkit;
 
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import org.opentest4j.TestAbortedException;
@@ -56,6 +59,16 @@ public final class Seeds {
         runOne(fresh.nextLong(Integer.MAX_VALUE, Long.MAX_VALUE), run);
       }
     }
+  }
+
+  /// The cases of an exhaustive search: all, or with `-Dseeds=few` a tenth, always the same.
+  public static <T> List<T> sample(List<T> cases) {
+    if (!System.getProperty("seeds", "").equals("few")) {
+      return cases;
+    }
+    var shuffled = new ArrayList<>(cases);
+    Collections.shuffle(shuffled, new SplittableRandom(1));
+    return shuffled.subList(0, Math.ceilDiv(cases.size(), 10));
   }
 
   private static void runOne(long seed, SeededRun run) {

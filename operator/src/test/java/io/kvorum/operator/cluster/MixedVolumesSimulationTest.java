@@ -16,6 +16,7 @@ import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreMemberRecord;
+import io.kvorum.testkit.Seeds;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -45,12 +46,14 @@ final class MixedVolumesSimulationTest {
 
   record Mix(ItsStoreMember storeMember, boolean sameId, boolean stateIsLost, boolean runs) {}
 
-  static Stream<Mix> mixes() {
-    return Stream.of(ItsStoreMember.values())
-        .flatMap(member ->
-            IntStream.range(0, 8)
-                .mapToObj(
-                    bits -> new Mix(member, (bits & 1) != 0, (bits & 2) != 0, (bits & 4) != 0)));
+  static List<Mix> mixes() {
+    return Seeds.sample(
+        Stream.of(ItsStoreMember.values())
+            .flatMap(member ->
+                IntStream.range(0, 8)
+                    .mapToObj(
+                        bits -> new Mix(member, (bits & 1) != 0, (bits & 2) != 0, (bits & 4) != 0)))
+            .toList());
   }
 
   @BeforeEach

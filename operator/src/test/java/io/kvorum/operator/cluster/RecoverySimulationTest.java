@@ -29,8 +29,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Seeded simulations of restores, recoveries and suspensions, and the planted bugs that they find.
@@ -121,8 +123,17 @@ final class RecoverySimulationTest {
     run(scenario -> scenario.restoreBeforeTheIdIsKnown(adopts, namesIt));
   }
 
+  static List<Arguments> deletions() {
+    return Seeds.sample(
+        List.of(
+            Arguments.of(true, RecoveryScenario.BackupOf.NOT_USED),
+            Arguments.of(false, RecoveryScenario.BackupOf.NOBODY),
+            Arguments.of(true, RecoveryScenario.BackupOf.OLD_CLUSTER),
+            Arguments.of(false, RecoveryScenario.BackupOf.NEW_CLUSTER)));
+  }
+
   @ParameterizedTest
-  @CsvSource({"true,NOT_USED", "false,NOBODY", "true,OLD_CLUSTER", "false,NEW_CLUSTER"})
+  @MethodSource("deletions")
   void clusterDeletedDuringTheSwitch_returnsWholeOrWaits(
       boolean inPlace, RecoveryScenario.BackupOf backupOf) {
     int steps = 0;

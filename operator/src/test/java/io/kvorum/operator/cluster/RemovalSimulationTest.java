@@ -8,14 +8,18 @@ import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Step;
+import io.kvorum.testkit.Seeds;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// What becomes of a removed member's volume, if something interferes after any write. The planner
@@ -40,31 +44,39 @@ final class RemovalSimulationTest {
           run -> run.world.scale(5),
           Run::hibernate);
 
-  @ParameterizedTest
-  @EnumSource
-  void volume_followsThePolicyForItsCause_whateverHappensAfterTheRemoval(Story story) {
-    for (boolean keeps : List.of(false, true)) {
+  static List<Arguments> removals() {
+    var all = new ArrayList<Arguments>();
+    for (Story story : Story.values()) {
       for (int at = 0; at < INTERFERENCES.size(); at++) {
-        for (int writes = 0; ; writes++) {
-          var run = new Run(PlannerSimulationTest::sound);
-          // The policy for the other cause is the opposite.
-          run.world.keepsOnScaleDown = keeps == (story == Story.SCALE_DOWN);
-          run.world.keepsOnReplace = !run.world.keepsOnScaleDown;
-          run.begin(story);
-          run.until(() -> !run.isListed());
-          run.write(writes);
-          if (!run.world.members().contains(LEAVING)) {
-            break;
-          }
-
-          INTERFERENCES.get(at).accept(run);
-          run.settle();
-
-          assertThat(run.world.kubernetes.volumes.containsKey(LEAVING))
-              .as("the volume is kept, with interference %d after %d writes", at, writes)
-              .isEqualTo(keeps);
-        }
+        all.add(Arguments.of(story, false, at));
+        all.add(Arguments.of(story, true, at));
       }
+    }
+    return Seeds.sample(all);
+  }
+
+  @ParameterizedTest
+  @MethodSource("removals")
+  void volume_followsThePolicyForItsCause_whateverHappensAfterTheRemoval(
+      Story story, boolean keeps, int at) {
+    for (int writes = 0; ; writes++) {
+      var run = new Run(PlannerSimulationTest::sound);
+      // The policy for the other cause is the opposite.
+      run.world.keepsOnScaleDown = keeps == (story == Story.SCALE_DOWN);
+      run.world.keepsOnReplace = !run.world.keepsOnScaleDown;
+      run.begin(story);
+      run.until(() -> !run.isListed());
+      run.write(writes);
+      if (!run.world.members().contains(LEAVING)) {
+        break;
+      }
+
+      INTERFERENCES.get(at).accept(run);
+      run.settle();
+
+      assertThat(run.world.kubernetes.volumes.containsKey(LEAVING))
+          .as("the volume is kept, with interference %d after %d writes", at, writes)
+          .isEqualTo(keeps);
     }
   }
 
