@@ -1,5 +1,6 @@
 package io.kvorum.operator;
 
+import static io.kvorum.operator.SdkTimers.skipUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.StatusBuilder;
@@ -53,6 +54,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Named;
@@ -86,6 +88,13 @@ final class ClusterReconcilerTest {
 
   /// Whether a status can be written although the list is stale.
   private volatile boolean acceptsStatus;
+
+  /// The requests with such a path hang until the release. They do so in the client, because the
+  /// server has one thread.
+  private volatile String hanging = "";
+
+  private final AtomicInteger held = new AtomicInteger();
+  private final CompletableFuture<Boolean> released = new CompletableFuture<>();
 
   record Incident(String request, MockResponse answer) {}
 
@@ -166,7 +175,7 @@ final class ClusterReconcilerTest {
         Named.of(
             "a slow failure",
             new Incident(
-                "GET .*/services/demo-peer", failure(503).setBodyDelay(Duration.ofSeconds(1)))),
+                "GET .*/services/demo-peer", failure(503).setBodyDelay(Duration.ofMillis(50)))),
         Named.of("a watch that ends", new Incident(WATCH, endedWatch())),
         Named.of("a watch that is too old", new Incident(WATCH, event("ERROR", status(410)))));
   }
@@ -203,25 +212,9 @@ final class ClusterReconcilerTest {
   /// The SDK empties its caches before it waits for the passes that still run.
   @Test
   void stop_letsNoRunningPassWrite() {
-    var reached = new CompletableFuture<Boolean>();
-    var released = new CompletableFuture<Boolean>();
-    // The pass is held in the client. The server has one thread, which the start still needs.
-    Interceptor hold =
-        new Interceptor() {
-          @Override
-          public void before(BasicBuilder builder, HttpRequest request, RequestTags tags) {
-            if (request.uri().getPath().contains("/secrets/")) {
-              reached.complete(true);
-              released.join();
-            }
-          }
-        };
+    hanging = ".*/secrets/.*";
     server.init();
-    try (KubernetesClient client =
-        server.createClient(builder ->
-            builder.withHttpClientBuilderConsumer(
-                http -> http.addOrReplaceInterceptor("hold", hold)))) {
-      client.getConfiguration().setOnlyHttpWatches(true);
+    try (KubernetesClient client = client()) {
       ClusterSettings settings =
           ClusterSettings.of(
               client.resource(Demo.cluster("paused: true")).create(), PodPolicy.DEFAULT);
@@ -236,7 +229,7 @@ final class ClusterReconcilerTest {
       Operator operator = start(client, metrics);
       ExecutorService passes =
           operator.getConfigurationService().getExecutorServiceManager().reconcileExecutorService();
-      Await.until("a pass runs", BOUND, reached::isDone);
+      Await.until("a pass runs", BOUND, () -> held.get() > 0);
       var stop = CompletableFuture.runAsync(operator::stop, Thread::startVirtualThread);
       Await.until("the caches are emptied", BOUND, passes::isShutdown);
       released.complete(true);
@@ -303,14 +296,14 @@ final class ClusterReconcilerTest {
           staleList =
               Serialization.asJson(client.resources(StoreCluster.class).inAnyNamespace().list());
         },
-        client -> {
+        (client, operator) -> {
           var cluster = client.resource(Demo.cluster("paused: true, replicas: 5"));
-          Await.until("it has a status", BOUND, () -> cluster.get().getStatus() != null);
+          skipUntil(operator, "it has a status", () -> cluster.get().getStatus() != null);
           Await.until("the edit meets no conflict", BOUND, () -> cluster.unlock().update() != null);
 
-          Await.until(
+          skipUntil(
+              operator,
               "the edit is observed",
-              BOUND,
               () -> Objects.equals(cluster.get().getStatus().observedGeneration(), 2L));
         });
   }
@@ -332,10 +325,10 @@ final class ClusterReconcilerTest {
                 }
               };
         },
-        _ ->
-            Await.until(
+        (_, operator) ->
+            skipUntil(
+                operator,
                 "three passes have acted or ended",
-                BOUND,
                 () ->
                     patches.size() >= 3
                         || new String(metrics.page(), StandardCharsets.UTF_8)
@@ -350,52 +343,30 @@ final class ClusterReconcilerTest {
   @Test
   void clustersWhosePassesHang_holdUpNoOther() {
     int blocked = 5;
-    var held = new AtomicInteger();
-    var released = new CompletableFuture<Boolean>();
-    Interceptor hold =
-        new Interceptor() {
-          @Override
-          public void before(BasicBuilder builder, HttpRequest request, RequestTags tags) {
-            if (request.uri().getPath().contains("/secrets/blocked")) {
-              held.incrementAndGet();
-              released.join();
-            }
+    hanging = ".*/secrets/blocked.*";
+    run(
+        client -> {
+          for (int i = 0; i < blocked; i++) {
+            StoreCluster cluster = Demo.cluster("");
+            cluster.getMetadata().setName("blocked" + i);
+            client.resource(cluster).create();
           }
-        };
-    server.init();
-    try (KubernetesClient client =
-        server.createClient(builder ->
-            builder.withHttpClientBuilderConsumer(
-                http -> http.addOrReplaceInterceptor("hold", hold)))) {
-      client.getConfiguration().setOnlyHttpWatches(true);
-      client.getConfiguration().setWatchReconnectInterval(200);
-      for (int i = 0; i < blocked; i++) {
-        StoreCluster cluster = Demo.cluster("");
-        cluster.getMetadata().setName("blocked" + i);
-        client.resource(cluster).create();
-      }
-      Operator operator = start(client, metrics);
-      try {
-        Await.until("all passes hang", BOUND, () -> held.get() == blocked);
-        client.resource(Demo.cluster("")).create();
-        Await.until("the other has a status", BOUND, () -> statusOf(client).health() != null);
-        var threads = operator.getConfigurationService().getExecutorService();
-        assertThat(threads.submit(() -> Thread.currentThread().isVirtual()))
-            .as("no pool limits the passes that hang")
-            .succeedsWithin(BOUND)
-            .isEqualTo(true);
-      } finally {
-        released.complete(true);
-        operator.stop();
-      }
-    } finally {
-      server.destroy();
-    }
+        },
+        (client, operator) -> {
+          Await.until("all passes hang", BOUND, () -> held.get() == blocked);
+          client.resource(Demo.cluster("")).create();
+          skipUntil(operator, "the other has a status", () -> statusOf(client).health() != null);
+          var threads = operator.getConfigurationService().getExecutorService();
+          assertThat(threads.submit(() -> Thread.currentThread().isVirtual()))
+              .as("no pool limits the passes that hang")
+              .succeedsWithin(BOUND)
+              .isEqualTo(true);
+        });
   }
 
   @Test
   void passThatHangs_marksTheStatusAsStale() {
-    incidents.add(new Incident("GET .*/secrets/.*", failure(404).setBodyDelay(BOUND)));
+    hanging = ".*/secrets/.*";
     staleAfter = Duration.ofMillis(200);
     awaitCause("{}", "a pass does not end", _ -> {});
   }
@@ -420,8 +391,8 @@ final class ClusterReconcilerTest {
                       .setResponseCode(200)
                       .setBody("{\"metadata\":{\"resourceVersion\":\"1\"},\"items\":[]}")));
         },
-        client -> {
-          Await.until("there is a status", BOUND, () -> statusOf(client).health() != null);
+        (client, operator) -> {
+          skipUntil(operator, "there is a status", () -> statusOf(client).health() != null);
           assertThat(statusOf(client).replicas()).isEqualTo(1);
           assertThat(statusOf(client).toString()).doesNotContain("DataLost");
         });
@@ -435,10 +406,10 @@ final class ClusterReconcilerTest {
           cluster.addFinalizer("example.com/other");
           client.resource(client.resource(cluster).create()).delete();
         },
-        client ->
-            Await.until(
+        (client, operator) ->
+            skipUntil(
+                operator,
                 "it is Unknown",
-                BOUND,
                 () ->
                     statusOf(client).health() == Health.UNKNOWN
                         && ConditionList.hasReason(
@@ -460,12 +431,12 @@ final class ClusterReconcilerTest {
               .resource(ClusterObjects.bootstrapState(settings, BootstrapState.EXISTING))
               .create();
         },
-        client -> {
-          Await.until("there is a status", BOUND, () -> statusOf(client).health() != null);
+        (client, operator) -> {
+          skipUntil(operator, "there is a status", () -> statusOf(client).health() != null);
           assertThat(statusOf(client).toString()).doesNotContain("ReconcileError");
-          Await.until(
+          skipUntil(
+              operator,
               "it is rebuilt",
-              BOUND,
               () ->
                   Objects.requireNonNull(StoreStates.get(client, "default", "demo"))
                       .getSpec()
@@ -486,8 +457,7 @@ final class ClusterReconcilerTest {
   @Test
   void write_duringTheStart_waitsForIt() {
     server.init();
-    try (KubernetesClient client = server.createClient()) {
-      client.getConfiguration().setOnlyHttpWatches(true);
+    try (KubernetesClient client = client()) {
       var guard = new WriteGuard(client, null, System::nanoTime);
       var write = new FutureTask<>(guard::check, true);
       var writer = new Thread(write);
@@ -515,18 +485,40 @@ final class ClusterReconcilerTest {
         client.resource(Demo.cluster("")).get().getStatus(), StoreClusterStatus.EMPTY);
   }
 
-  private void run(Consumer<KubernetesClient> before, Consumer<KubernetesClient> meanwhile) {
+  private KubernetesClient client() {
+    Interceptor hold =
+        new Interceptor() {
+          @Override
+          public void before(BasicBuilder builder, HttpRequest request, RequestTags tags) {
+            if (request.uri().getPath().matches(hanging)) {
+              held.incrementAndGet();
+              released.join();
+            }
+          }
+        };
+    KubernetesClient client =
+        server.createClient(
+            new SharedJson()
+                .andThen(builder ->
+                    builder.withHttpClientBuilderConsumer(
+                        http -> http.addOrReplaceInterceptor("hold", hold))));
+    client.getConfiguration().setOnlyHttpWatches(true);
+    return client;
+  }
+
+  private void run(
+      Consumer<KubernetesClient> before, BiConsumer<KubernetesClient, Operator> meanwhile) {
     server.init();
-    try (KubernetesClient client = server.createClient()) {
+    try (KubernetesClient client = client()) {
       client.getConfiguration().setRequestRetryBackoffLimit(0);
-      client.getConfiguration().setOnlyHttpWatches(true);
       client.getConfiguration().setWatchReconnectInterval(200);
       before.accept(client);
       Operator operator =
           start(new WriteGuard(client, null, System::nanoTime), metrics, staleAfter);
       try {
-        meanwhile.accept(client);
+        meanwhile.accept(client, operator);
       } finally {
+        released.complete(true);
         operator.stop();
       }
     } finally {
@@ -537,7 +529,7 @@ final class ClusterReconcilerTest {
   private void awaitCause(String storage, String words, Consumer<KubernetesClient> before) {
     run(
         before,
-        client -> {
+        (client, operator) -> {
           var cluster =
               client
                   .resources(StoreCluster.class)
@@ -553,9 +545,9 @@ final class ClusterReconcilerTest {
                               .getBytes(StandardCharsets.UTF_8)));
           cluster.create();
 
-          Await.until(
+          skipUntil(
+              operator,
               "Ready says " + words,
-              BOUND,
               () ->
                   Objects.requireNonNull(cluster.get().getStatus().conditions()).stream()
                       .anyMatch(each ->

@@ -1,5 +1,6 @@
 package io.kvorum.operator;
 
+import io.fabric8.kubernetes.client.NamespacedKubernetesClient;
 import io.fabric8.kubernetes.client.server.mock.KubernetesCrudDispatcher;
 import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
 import io.fabric8.mockwebserver.Context;
@@ -21,6 +22,11 @@ public final class CrudServer extends KubernetesMockServer implements AutoClosea
   public CrudServer() {
     super(new Context(), new MockWebServer(), new HashMap<>(), new Resources(), false);
     init();
+  }
+
+  @Override
+  public NamespacedKubernetesClient createClient() {
+    return createClient(new SharedJson());
   }
 
   @Override

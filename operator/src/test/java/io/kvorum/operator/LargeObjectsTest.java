@@ -2,6 +2,7 @@ package io.kvorum.operator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Node;
@@ -14,6 +15,7 @@ import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.base.CustomResourceDefinitionContext;
+import io.fabric8.kubernetes.client.utils.Serialization;
 import io.javaoperatorsdk.operator.Operator;
 import io.javaoperatorsdk.operator.processing.Controller;
 import io.javaoperatorsdk.operator.processing.event.source.informer.ManagedInformerEventSource;
@@ -56,11 +58,11 @@ final class LargeObjectsTest {
   /// What can be large in each kind, besides the metadata. A StoreCluster's spec is kept whole.
   private static final Map<Class<? extends HasMetadata>, String> LARGE_PARTS =
       Map.ofEntries(
-          Map.entry(ConfigMap.class, "data: {a: LARGE, MANY}\nbinaryData: {b: LARGE}"),
+          Map.entry(ConfigMap.class, "data: {a: LARGE, MANY: a}\nbinaryData: {b: LARGE}"),
           Map.entry(Pod.class, "spec: {containers: [{args: [LARGE]}]}\nstatus: {message: LARGE}"),
-          Map.entry(PersistentVolumeClaim.class, "spec: {selector: {matchLabels: {MANY}}}"),
-          Map.entry(Service.class, "spec: {selector: {MANY}}"),
-          Map.entry(PodDisruptionBudget.class, "spec: {selector: {matchLabels: {MANY}}}"),
+          Map.entry(PersistentVolumeClaim.class, "spec: {selector: {matchLabels: {MANY: a}}}"),
+          Map.entry(Service.class, "spec: {selector: {MANY: a}}"),
+          Map.entry(PodDisruptionBudget.class, "spec: {selector: {matchLabels: {MANY: a}}}"),
           Map.entry(Job.class, "spec: {template: {spec: {containers: [{args: [LARGE]}]}}}"),
           Map.entry(Node.class, "status: {images: [{names: [LARGE]}]}"),
           Map.entry(StoreCluster.class, "spec: {paused: true}"),
@@ -116,13 +118,13 @@ final class LargeObjectsTest {
         ClusterReconcilerTest.start(client, new OperatorMetrics(InstantSource.system()));
     try {
       client.resource(user).create();
-      Await.until(
+      SdkTimers.skipUntil(
+          operator,
           "the member is reported",
-          BOUND,
           () -> json(client.resource(cluster).get()).contains("\"demo-1\""));
-      Await.until(
+      SdkTimers.skipUntil(
+          operator,
           "the user is reported",
-          BOUND,
           () -> json(client.resource(user).get()).contains("ClusterNotFound"));
 
       assertThat(cachedUsersAndNodes(operator)).hasSize(3).allMatch(length -> length < 5_000);
@@ -186,24 +188,27 @@ final class LargeObjectsTest {
 
   private void createLargeObjects(String name) {
     String many =
-        IntStream.range(0, 1_000)
-            .mapToObj(number -> "kvorum.io/many-with-a-long-name-%04d: a".formatted(number))
-            .collect(Collectors.joining(", "));
+        IntStream.range(0, 250)
+            .mapToObj(number -> "\"kvorum.io/many-%0150d\":\"a\"".formatted(number))
+            .collect(Collectors.joining(","));
     LARGE_PARTS.forEach((type, parts) -> {
       String yaml =
           """
           metadata:
             name: %s
-            labels: {kvorum.io/cluster: none, kvorum.io/job-of: none, kvorum.io/schedule: none, MANY}
+            labels: {kvorum.io/cluster: none, kvorum.io/job-of: none, kvorum.io/schedule: none, MANY: a}
             annotations: {a: LARGE, kvorum.io/saved-status: '{"%1$s": {"phase": "Failed", "member": "LARGE"}}'}
             ownerReferences: [{apiVersion: v1, kind: Pod, uid: u, name: LARGE}]
             finalizers: [LARGE]
           %s
           """
-              .formatted(name, parts)
-              .replace("MANY", many)
+              .formatted(name, parts);
+      // YAML's parser would take seconds for the large parts.
+      String json =
+          Serialization.asJson(Serialization.unmarshal(yaml, JsonNode.class))
+              .replace("\"MANY\":\"a\"", many)
               .replace("LARGE", "x".repeat(100_000));
-      HasMetadata object = client.getKubernetesSerialization().unmarshal(yaml, type);
+      HasMetadata object = client.getKubernetesSerialization().unmarshal(json, type);
       object.getMetadata().setNamespace(type == Node.class ? null : "a");
       if (type == Node.class) {
         // Only administrators and kubelets write Nodes, and the scheduling rules read any label.
@@ -228,9 +233,9 @@ final class LargeObjectsTest {
     Operator operator =
         ClusterReconcilerTest.start(client, new OperatorMetrics(InstantSource.system()));
     try {
-      Await.until(
+      SdkTimers.skipUntil(
+          operator,
           "the member's node is reported",
-          BOUND,
           () -> json(client.resource(cluster).get()).contains(pod.getSpec().getNodeName()));
     } finally {
       operator.stop();

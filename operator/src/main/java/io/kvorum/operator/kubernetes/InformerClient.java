@@ -12,6 +12,7 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.http.HttpRequest;
 import io.fabric8.kubernetes.client.http.HttpResponse;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kvorum.operator.workarounds.CheckedHttpClient;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -23,15 +24,15 @@ import java.util.function.Supplier;
 /// An informer's item store could not do that. The SDK shares one among the informers of several
 /// namespaces, and the list of each would delete the objects of the others.
 public final class InformerClient {
+  private static final KubernetesSerialization TRIMMING =
+      KubernetesClients.serialization(
+          new SimpleModule().setDeserializerModifier(new TrimsObjects()));
+
   private InformerClient() {}
 
   /// A client with the connections and the checks of `whole`.
   public static KubernetesClient of(KubernetesClient whole) {
-    return CheckedHttpClient.wrap(
-        whole,
-        new OnePageAtATime(),
-        KubernetesClients.serialization(
-            new SimpleModule().setDeserializerModifier(new TrimsObjects())));
+    return CheckedHttpClient.wrap(whole, new OnePageAtATime(), TRIMMING);
   }
 
   /// A page is in memory whole until it is parsed, and at a start all informers list at once.

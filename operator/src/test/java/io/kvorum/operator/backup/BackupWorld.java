@@ -29,6 +29,7 @@ import io.kvorum.crds.Finding;
 import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.operator.SharedJson;
 import io.kvorum.operator.cluster.status.OperatorMetrics;
 import io.kvorum.operator.jobs.CtlJob;
 import io.kvorum.operator.kubernetes.ConditionList;
@@ -95,7 +96,7 @@ final class BackupWorld implements AutoCloseable {
 
   BackupWorld() {
     server.init();
-    client = server.createClient();
+    client = server.createClient(new SharedJson());
   }
 
   StoreCluster cluster(String spec) {

@@ -25,6 +25,7 @@ import io.kvorum.crds.StoreOperation;
 import io.kvorum.node.proto.standby.StandbyRecord;
 import io.kvorum.node.proto.standby.StandbyState;
 import io.kvorum.operator.Demo;
+import io.kvorum.operator.SharedJson;
 import io.kvorum.operator.certificates.CertificateObserver;
 import io.kvorum.operator.cluster.status.Stall;
 import io.kvorum.operator.cluster.status.StepResult;
@@ -73,7 +74,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// Which objects the observer assigns to a cluster, and how it handles failed reads.
-@EnableKubernetesMockClient(https = false)
+@EnableKubernetesMockClient(https = false, kubernetesClientBuilderCustomizer = SharedJson.class)
 final class ObserverTest {
 
   private static final String CLAIM = "/api/v1/namespaces/default/persistentvolumeclaims/demo-1";

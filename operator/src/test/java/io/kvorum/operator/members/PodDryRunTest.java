@@ -12,6 +12,7 @@ import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
 import io.kvorum.operator.Demo;
+import io.kvorum.operator.SharedJson;
 import io.kvorum.operator.objects.ClusterSettings;
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Kubernetes is asked about the next Pod before an older one makes room for it.
-@EnableKubernetesMockClient(https = false)
+@EnableKubernetesMockClient(https = false, kubernetesClientBuilderCustomizer = SharedJson.class)
 final class PodDryRunTest {
 
   private static final String PATH =

@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
 import io.kvorum.operator.Demo;
+import io.kvorum.operator.SharedJson;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.objects.ClusterObjects;
 import io.kvorum.operator.objects.ClusterSettings;
@@ -17,7 +18,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Which claims a restore in place may read.
-@EnableKubernetesMockClient(https = false, crud = true)
+@EnableKubernetesMockClient(
+    https = false,
+    crud = true,
+    kubernetesClientBuilderCustomizer = SharedJson.class)
 final class KeptClaimsTest {
   @SuppressWarnings("NullAway.Init") // The extension fills it in.
   private KubernetesClient client;

@@ -14,6 +14,7 @@ import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.RestoredData;
 import io.kvorum.operator.Demo;
+import io.kvorum.operator.SharedJson;
 import io.kvorum.operator.cluster.StepExecutorTest;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.PodState;
@@ -32,7 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// What the steps of restores, recoveries and suspensions write to Kubernetes.
-@EnableKubernetesMockClient(https = false)
+@EnableKubernetesMockClient(https = false, kubernetesClientBuilderCustomizer = SharedJson.class)
 final class RecoveryStepsTest {
 
   private static final String CORE = "/api/v1/namespaces/default/";

@@ -43,6 +43,7 @@ import io.kvorum.node.proto.tenancy.SetOwnerResponse;
 import io.kvorum.node.proto.tenancy.TenancyGrpc;
 import io.kvorum.operator.CrudServer;
 import io.kvorum.operator.Demo;
+import io.kvorum.operator.SdkTimers;
 import io.kvorum.operator.certificates.CertificateObserver;
 import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.cluster.status.StepResult;
@@ -73,7 +74,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -141,10 +141,10 @@ final class UserStatusesTest {
     operator.register(reconciler);
     operator.start();
     try {
-      await(Reason.AS_EXPECTED);
+      await(operator, Reason.AS_EXPECTED);
       setPassword("");
 
-      await(Reason.INVALID_SECRET);
+      await(operator, Reason.INVALID_SECRET);
       assertThat(passwords).containsEntry("app", "first");
     } finally {
       operator.stop();
@@ -643,15 +643,13 @@ final class UserStatusesTest {
     return app().get().getStatus();
   }
 
-  private void await(Reason reason) {
-    app()
-        .waitUntilCondition(
-            user ->
-                user.getStatus() != null
-                    && ConditionList.hasReason(
-                        user.getStatus().conditions(), ConditionType.READY, reason),
-            1,
-            TimeUnit.MINUTES);
+  private void await(Operator operator, Reason reason) {
+    SdkTimers.skipUntil(
+        operator,
+        "Ready has the reason " + reason,
+        () ->
+            ConditionList.hasReason(
+                app().get().getStatus().conditions(), ConditionType.READY, reason));
   }
 
   private void apply(int rotation, String overlap) {
