@@ -38,12 +38,14 @@ public final class RestoreTarget implements AutoCloseable {
   /// Returns the result of the restore that has made this member's directory, if one has.
   public static Optional<String> finished(Path dataDirectory, DataDirectory.Identity identity) {
     Path member = dataDirectory.resolve("member");
-    boolean isOurs =
-        DataDirectory.stored(member.resolve("IDENTITY")).equals(Optional.of(formed(identity)));
-    if (!isOurs || !Files.exists(member.resolve(RESTORED))) {
+    if (!Files.exists(member.resolve(RESTORED)) || !Files.exists(member.resolve("IDENTITY"))) {
       return Optional.empty();
     }
     try {
+      DataDirectory.checkFormat(member);
+      if (!DataDirectory.stored(member.resolve("IDENTITY")).equals(Optional.of(formed(identity)))) {
+        return Optional.empty();
+      }
       // That restore may have been killed before its last sync.
       AtomicFile.syncDirectory(member);
       return Optional.of(Files.readString(member.resolve(RESTORED)));

@@ -3,6 +3,7 @@ package io.kvorum.node.datadir;
 import io.kvorum.node.config.ExitCode;
 import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.core.kv.apply.FeatureLevelException;
+import io.kvorum.node.core.kv.model.NewerFormatException;
 import io.kvorum.node.core.log.DamagedLogException;
 import io.kvorum.node.core.log.DiskFailedException;
 import io.kvorum.node.core.log.IncompatibleLogException;
@@ -28,7 +29,7 @@ public final class StopReasons {
         case OtherHistoryException _ -> {
           return new StopReason.OtherHistory(cause);
         }
-        case FeatureLevelException _ -> {
+        case FeatureLevelException _, NewerFormatException _ -> {
           return new StopReason.Newer(failure);
         }
         case IncompatibleLogException rejected -> {

@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Lease;
+import io.kvorum.node.core.kv.model.NewerFormatException;
 import io.kvorum.node.core.kv.read.HistoryWalk;
 import io.kvorum.node.core.kv.store.ChangePosition;
 import io.kvorum.node.etcdformat.bolt.BoltEntries;
@@ -31,8 +32,13 @@ public final class BackupContents {
   /// What `snapshot status` prints.
   public record Summary(long hash, long revision, long keys, long sizeBytes, String version) {}
 
+  /// @throws NewerFormatException if a later release has added what a restore would drop
   public BackupContents(BoltFile file) {
     this.file = file;
+    byte[] format = row(EtcdBuckets.META, EtcdBuckets.KVORUM_FORMAT);
+    if (format != null && format.length > 0) {
+      NewerFormatException.check("the backup", Byte.toUnsignedInt(format[0]), EtcdBuckets.FORMAT);
+    }
   }
 
   /// Fails if the file is not an etcd database.

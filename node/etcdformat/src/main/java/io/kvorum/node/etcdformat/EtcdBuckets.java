@@ -36,6 +36,12 @@ public record EtcdBuckets(
   static final String SCHEDULED_COMPACTION = "scheduledCompactRev";
   static final String FINISHED_COMPACTION = "finishedCompactRev";
 
+  /// The version of what Kvorum adds to etcd's file, as one byte in [#META]. A file of format 1
+  /// lacks the row, as etcd's own do.
+  static final String KVORUM_FORMAT = "kvorumFormat";
+
+  static final int FORMAT = 1;
+
   static final String AUTH = "auth";
   static final String AUTH_ENABLED = "authEnabled";
   static final String AUTH_REVISION = "authRevision";

@@ -1,5 +1,6 @@
 package io.kvorum.node.core.replica;
 
+import io.kvorum.node.core.kv.model.NewerFormatException;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.MembershipChange;
 import java.io.ByteArrayInputStream;
@@ -39,7 +40,9 @@ final class MemberCodec {
     return read(
         record,
         in -> {
-          format(in);
+          int format = in.readUnsignedByte();
+          NewerFormatException.check("a member's record", format, FORMAT);
+          requireFormat(format);
           var id = new MemberId(in.readLong());
           boolean learner = in.readBoolean();
           return new MemberRecord(id, texts(in), learner, MemberRecord.Attributes.UNPUBLISHED);
@@ -78,7 +81,7 @@ final class MemberCodec {
     return read(
         change.context(),
         in -> {
-          format(in);
+          requireFormat(in.readUnsignedByte());
           long requestId = in.readLong();
           int maxLearners = in.readInt();
           return new Asked(requestId, maxLearners, request(change, texts(in)));
@@ -105,8 +108,7 @@ final class MemberCodec {
     });
   }
 
-  private static void format(DataInputStream in) throws IOException {
-    int format = in.readUnsignedByte();
+  private static void requireFormat(int format) {
     if (format != FORMAT) {
       throw new IllegalArgumentException("a member record of format " + format);
     }

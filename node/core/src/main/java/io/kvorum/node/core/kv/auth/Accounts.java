@@ -7,6 +7,7 @@ import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Lease;
+import io.kvorum.node.core.kv.model.NewerFormatException;
 import io.kvorum.node.core.kv.model.Permission;
 import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.store.KvStore;
@@ -486,6 +487,7 @@ public final class Accounts {
   private static ByteReader checked(byte[] row) {
     var reader = new ByteReader(row);
     int format = reader.u8();
+    NewerFormatException.check("an account's row", format, FORMAT);
     Invariant.check(format == FORMAT, "an account's row has a known format", format, FORMAT);
     return reader;
   }

@@ -3,6 +3,7 @@ package io.kvorum.node.core.kv.store;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.codec.ByteWriter;
+import io.kvorum.node.core.kv.model.NewerFormatException;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 
 /// The state machine's counters after some entry. They are one row, written with every batch.
@@ -72,6 +73,7 @@ public record AppliedState(
   private static AppliedState decode(byte[] row) {
     var reader = new ByteReader(row);
     int format = reader.u8();
+    NewerFormatException.check("the state row", format, FORMAT);
     Invariant.check(format == FORMAT, "the state row has a known format", format, FORMAT);
     var state =
         new AppliedState(

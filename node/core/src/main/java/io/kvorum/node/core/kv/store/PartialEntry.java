@@ -3,6 +3,7 @@ package io.kvorum.node.core.kv.store;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.codec.ByteWriter;
+import io.kvorum.node.core.kv.model.NewerFormatException;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +31,7 @@ public record PartialEntry(long index, long term, int operation, int sub, byte[]
     }
     var fields = new ByteReader(row);
     int format = fields.u8();
+    NewerFormatException.check("the row of the unfinished entry", format, FORMAT);
     Invariant.check(format == FORMAT, "the unfinished entry has a known format", format, FORMAT);
     return new PartialEntry(
         fields.i64(), fields.i64(), fields.i32(), fields.i32(), fields.rest().array());
