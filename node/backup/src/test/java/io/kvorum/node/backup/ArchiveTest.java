@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The rules of an archive that the simulation does not state.
 final class ArchiveTest {
@@ -324,6 +325,31 @@ final class ArchiveTest {
 
     assertThat(rejection(prune, Reason.INVALID_ARGUMENT)).contains(object, error);
     assertThat(fixture.destination.objects).containsOnlyKeys(before);
+  }
+
+  /// Retention plans by names, and so has no other reason to read a delta's manifest.
+  @ParameterizedTest
+  @ValueSource(strings = {"retention", "one", "all"})
+  void deltaOfALaterFormat_isNeverDeleted_norIsItsBase(String deletion) {
+    BackupName full = writeAnd(Run.FULL);
+    BackupName delta = writeAnd(Run.DELTA);
+    writeAnd(Run.FULL);
+    fixture.destination.objects.computeIfPresent(
+        "c1/" + delta.manifestObject(), (_, json) -> edited(json, "\"format\":1", "\"format\":2"));
+    var pruner = new Pruner(fixture.catalog());
+
+    ThrowingCallable delete =
+        switch (deletion) {
+          case "retention" -> () -> pruner.apply(KEEP_ONE, "");
+          case "one" -> () -> pruner.deleteWithDeltas(full, "");
+          default -> () -> pruner.deleteAll("");
+        };
+
+    assertThat(rejection(delete, Reason.INVALID_ARGUMENT))
+        .contains(delta.manifestObject() + " has format 2, and this ctl reads up to 1");
+    assertThat(fixture.catalog().backups()).contains(full, delta);
+    assertThat(fixture.destination.objects)
+        .containsKeys("c1/" + full.dataObject(), "c1/" + delta.dataObject());
   }
 
   @ParameterizedTest

@@ -157,6 +157,21 @@ public record BackupManifest(
     return intactFields(text).map(fields -> read(fields, uri));
   }
 
+  /// Fails if the text is an intact manifest of a later format, whatever else it has or lacks.
+  static void requireKnownFormat(String text, String uri) {
+    intactFields(text).ifPresent(fields -> requireKnownFormat(fields, uri));
+  }
+
+  private static void requireKnownFormat(ObjectNode fields, String uri) {
+    long format = fields.path("format").asLong();
+    if (format > FORMAT) {
+      throw new ArchiveException(
+          Reason.INVALID_ARGUMENT,
+          "%s has format %s, and this ctl reads up to %d; use a newer ctl"
+              .formatted(uri, format, FORMAT));
+    }
+  }
+
   private static Optional<ObjectNode> intactFields(String text) {
     try {
       ObjectNode fields = JsonTrees.parseObject(text);
@@ -178,13 +193,7 @@ public record BackupManifest(
 
   private static BackupManifest read(ObjectNode fields, String uri) {
     try {
-      long format = JsonTrees.number(fields, "format");
-      if (format > FORMAT) {
-        throw new ArchiveException(
-            Reason.INVALID_ARGUMENT,
-            "%s has format %s, and this ctl reads up to %d; use a newer ctl"
-                .formatted(uri, format, FORMAT));
-      }
+      requireKnownFormat(fields, uri);
       requireComplete(fields, BackupManifest.class, "$");
       return JSON.treeToValue(fields, BackupManifest.class);
     } catch (JsonProcessingException | IllegalArgumentException e) {

@@ -189,6 +189,22 @@ public final class Catalog {
     return Optional.ofNullable(manifests.get(name));
   }
 
+  /// Fails if a later release has written the backup. Only such a release knows what needs it.
+  public void requireKnownFormat(BackupName name) {
+    if (manifests.containsKey(name)) {
+      return;
+    }
+    try {
+      BackupManifest.requireKnownFormat(
+          directory.readText(name.manifestObject()), directory.uri(name.manifestObject()));
+    } catch (DestinationException e) {
+      // Another run may have deleted it since the listing.
+      if (e.kind() != DestinationException.Kind.MISSING) {
+        throw e;
+      }
+    }
+  }
+
   private void accept(BackupName name, BackupManifest manifest) {
     if (manifest.name().equals(name.toString())
         && manifest.store().clusterID().equals(directory.clusterId())) {

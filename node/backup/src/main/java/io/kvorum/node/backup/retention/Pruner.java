@@ -144,7 +144,11 @@ public record Pruner(Catalog catalog, Consumer<String> onDeleted) {
   }
 
   /// Deletes a backup, unless its manifest is locked. Locked data stays as an orphan.
+  ///
+  /// A backup of a later format ends the work with an error. Callers delete a delta before what it
+  /// needs, so that stays too.
   public boolean delete(BackupName name) {
+    catalog.requireKnownFormat(name);
     if (!catalog.directory().delete(name.manifestObject())) {
       return false;
     }
