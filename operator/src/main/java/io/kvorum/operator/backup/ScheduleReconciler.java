@@ -36,6 +36,7 @@ import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.kubernetes.EditedOrStatusLost;
 import io.kvorum.operator.kubernetes.EventRecorder;
 import io.kvorum.operator.kubernetes.KubernetesClients;
+import io.kvorum.operator.kubernetes.NewerRecordException;
 import io.kvorum.operator.kubernetes.Pages;
 import io.kvorum.operator.kubernetes.SavedStatus;
 import io.kvorum.operator.kubernetes.StoreStates;
@@ -141,10 +142,31 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
     if (schedule == null) {
       return Optional.empty();
     }
-    if (schedule.isMarkedForDeletion()) {
-      return finish(schedule);
+    try {
+      return schedule.isMarkedForDeletion() ? finish(schedule) : advance(schedule, state);
+    } catch (NewerRecordException e) {
+      stall(cached, new Finding(Reason.RECONCILE_ERROR, String.valueOf(e.getMessage())));
+      return Optional.of(POLL_INTERVAL);
     }
-    schedule = objects.setFinalizer(schedule, deletesData(schedule));
+  }
+
+  /// Without this, the status would go on saying that all is saved.
+  private void stall(StoreBackupSchedule cached, Finding why) {
+    StoreBackupSchedule schedule = client.resource(cached).require();
+    StoreBackupScheduleStatus before = schedule.getStatus();
+    StoreBackupScheduleStatus status =
+        ScheduleStatusBuilder.stalled(schedule, why, clock.instant());
+    if (!status.equals(before)) {
+      schedule.setStatus(status);
+      tell(
+          client.resource(schedule).updateStatus(),
+          before == null ? null : before.conditions(),
+          status.conditions());
+    }
+  }
+
+  private Optional<Duration> advance(StoreBackupSchedule seen, @Nullable StoreState state) {
+    StoreBackupSchedule schedule = objects.setFinalizer(seen, deletesData(seen));
     var settings = new ScheduleSettings(schedule);
     BackupClusters.Found cluster = cluster(schedule);
     var observed =

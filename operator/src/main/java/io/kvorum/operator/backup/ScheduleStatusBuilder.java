@@ -6,6 +6,7 @@ import io.kvorum.crds.BackupVerification;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
+import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreBackupScheduleStatus;
 import io.kvorum.crds.StoreBackupStatus;
 import io.kvorum.operator.backup.ScheduleState.Failure;
@@ -51,6 +52,28 @@ public final class ScheduleStatusBuilder {
         new ConditionList(
             before == null ? null : before.conditions(), settings.generation(), observed.now());
     return new ScheduleStatusBuilder(settings, observed, decision, conditions).build();
+  }
+
+  /// The status of a schedule that cannot be planned. It keeps what is known of its last backup,
+  /// which a deletion needs.
+  static StoreBackupScheduleStatus stalled(StoreBackupSchedule schedule, Finding why, Instant now) {
+    Optional<StoreBackupScheduleStatus> before = Optional.ofNullable(schedule.getStatus());
+    Long generation = schedule.getMetadata().getGeneration();
+    var conditions =
+        new ConditionList(
+            before.map(StoreBackupScheduleStatus::conditions).orElse(null), generation, now);
+    return new StoreBackupScheduleStatus(
+        generation,
+        conditions.add(ConditionList.Readiness.STALLED, why).list(),
+        null,
+        before.map(StoreBackupScheduleStatus::clusterID).orElse(null),
+        before.map(StoreBackupScheduleStatus::lastBackup).orElse(null),
+        null,
+        null,
+        null,
+        null,
+        null,
+        null);
   }
 
   private StoreBackupScheduleStatus build() {

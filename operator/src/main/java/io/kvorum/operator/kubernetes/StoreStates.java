@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -33,15 +34,25 @@ public final class StoreStates {
                   JsonInclude.Include.NON_NULL, JsonInclude.Include.NON_NULL))
           .build();
 
+  /// The newest format of the records that this operator knows. One without a number has format 1.
+  private static final int FORMAT = 1;
+
+  private static final String FORMAT_FIELD = "format";
   private static final String UNPARSABLE = "unparsable";
 
   private StoreStates() {}
 
   /// The record; empty if there is no StoreState, or it is that of an earlier owner. One that was
   /// read and cannot be parsed counts as lost, because no retry would help.
+  ///
+  /// @throws NewerRecordException if it has a later format
   public static <T> Optional<T> read(@Nullable StoreState state, String ownerUid, Class<T> type) {
     if (state == null || !ownerUid.equals(state.getSpec().ownerUID())) {
       return Optional.empty();
+    }
+    long format = state.getSpec().data().path(FORMAT_FIELD).asLong(1);
+    if (format > FORMAT) {
+      throw new NewerRecordException(state.getMetadata(), format, FORMAT);
     }
     try {
       return Optional.of(JSON.treeToValue(state.getSpec().data(), type));
@@ -83,7 +94,8 @@ public final class StoreStates {
   }
 
   public static StoreStateSpec spec(String ownerUid, Object record) {
-    return new StoreStateSpec(ownerUid, JSON.valueToTree(record));
+    ObjectNode fields = JSON.valueToTree(record);
+    return new StoreStateSpec(ownerUid, fields.put(FORMAT_FIELD, FORMAT));
   }
 
   /// Reads from the API server.

@@ -60,6 +60,26 @@ final class ScheduleReconcilerTest {
   }
 
   @Test
+  void recordOfALaterOperator_stallsTheSchedule_untilItCanBeRead() {
+    StoreBackupSchedule schedule = afterFirstBackup(UNVERIFIED);
+    String ready = world.ready(schedule);
+    StoreState state = world.list(StoreState.class).getFirst();
+    state.getSpec().data().put("format", 2);
+    StoreState later = world.client.resource(state).update();
+
+    world.schedules().pass(schedule);
+
+    assertThat(world.ready(schedule))
+        .startsWith("ReconcileError: StoreState test/nightly.schedule has format 2")
+        .contains("up to 1");
+    assertThat(world.client.resource(later).get().getSpec()).isEqualTo(later.getSpec());
+
+    world.replace(later, "/spec/data/format", "1");
+    world.schedules().pass(schedule);
+    assertThat(world.ready(schedule)).isEqualTo(ready);
+  }
+
+  @Test
   void runs_getOwnerAndRetention_andAreCounted() throws IOException {
 
     StoreBackupSchedule schedule =

@@ -1,8 +1,11 @@
 package io.kvorum.operator.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.BackupType;
 import io.kvorum.crds.BackupVerification;
@@ -13,6 +16,7 @@ import io.kvorum.crds.RestoredData;
 import io.kvorum.crds.StoreBackupStatus;
 import io.kvorum.crds.StoreState;
 import io.kvorum.crds.TlsSpec;
+import io.kvorum.operator.CrudServer;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.backup.ArchiveCoverage;
 import io.kvorum.operator.backup.ScheduleState;
@@ -21,6 +25,7 @@ import io.kvorum.operator.model.ClusterRecord.Replacement.Cause;
 import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.model.RestoreRecord;
+import io.kvorum.operator.objects.ClusterObjects;
 import io.kvorum.testkit.Golden;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -97,6 +102,26 @@ final class StoreStatesTest {
     state.getSpec().data().withObjectProperty("lastSeen").remove("clientTls");
 
     assertThat(StoreStates.read(state, "u", ClusterRecord.class)).contains(ClusterRecord.NONE);
+  }
+
+  /// It must not count as lost, or this operator would start over and write its own.
+  @Test
+  void recordOfALaterOperator_isNeitherReadNorOverwritten() {
+    try (var server = new CrudServer();
+        KubernetesClient client = server.createClient()) {
+      ObjectMeta metadata = ClusterObjects.metadata(Demo.settings(""), "demo").build();
+      StoreState state = StoreStates.write(client, null, metadata, ClusterRecord.NONE);
+      state.getSpec().data().put("format", 2).put("origin", "of another shape");
+      StoreState later = client.resource(state).update();
+      String both =
+          "StoreState default/demo has format 2, but this operator supports formats up to 1";
+
+      assertThatThrownBy(() -> StoreStates.read(later, Demo.UID, ClusterRecord.class))
+          .hasMessageContaining(both);
+      assertThatThrownBy(() -> StoreStates.write(client, later, metadata, ClusterRecord.NONE))
+          .hasMessageContaining(both);
+      assertThat(client.resource(later).get().getSpec()).isEqualTo(later.getSpec());
+    }
   }
 
   @Test
