@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /// The directory that holds all state of one local Kubernetes. Nothing outside it is changed.
 ///
 /// ```
-/// created-by-up   marks the directory as this program's
+/// created-by-up   marks the directory as this program's, and holds the version of this layout
 /// kubeconfig      how kubectl reaches it
 /// env             shell commands that set KUBECONFIG and PATH
 /// pid             the process that runs it
@@ -32,6 +32,9 @@ import java.util.stream.Stream;
 public record StateDir(Path root) {
 
   private static final String MARK = "created-by-up";
+
+  /// The layout that this program writes, and the newest that it uses. An empty mark means 1.
+  private static final int FORMAT = 1;
 
   /// What a directory may hold before its first use.
   private static final Set<String> TOLERATED = Set.of("local", "lost+found");
@@ -61,7 +64,7 @@ public record StateDir(Path root) {
           "%s contains %s, and was not created by 'up'; choose a new or empty --state-dir"
               .formatted(root, other.get()));
     }
-    Files.writeString(root.resolve(MARK), "");
+    Files.writeString(root.resolve(MARK), FORMAT + "\n");
   }
 
   private List<String> names() throws IOException {
@@ -81,17 +84,31 @@ public record StateDir(Path root) {
   }
 
   /// Whether this program uses the directory. Release 0.1.0 left no mark.
-  public boolean isOurs() {
+  ///
+  /// @throws IOException if a later version has made it
+  public boolean isOurs() throws IOException {
+    requireKnownFormat();
     return Files.exists(root.resolve(MARK))
         || (Files.isRegularFile(pid())
             && Files.isDirectory(root.resolve("server"))
             && Files.isDirectory(root.resolve("pids")));
   }
 
+  private void requireKnownFormat() throws IOException {
+    Path mark = root.resolve(MARK);
+    String format = Files.exists(mark) ? Files.readString(mark).strip() : "";
+    if (format.matches("\\d{1,9}") && Integer.parseInt(format) > FORMAT) {
+      throw new IOException(
+          "%s has format %s, but this version supports formats up to %d; use the version that made it, or another --state-dir"
+              .formatted(root, format, FORMAT));
+    }
+  }
+
   /// Deletes this program's state, and the directory too if it is then empty.
   ///
   /// @return the names that are left in the directory
   public List<String> remove() throws IOException {
+    requireKnownFormat();
     for (String name : DIRECTORIES) {
       Path directory = root.resolve(name);
       if (Files.isDirectory(directory) && !wasThereBefore(directory)) {

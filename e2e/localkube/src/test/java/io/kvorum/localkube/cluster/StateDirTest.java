@@ -48,6 +48,17 @@ final class StateDirTest {
     assertThat(root).isEmptyDirectory();
   }
 
+  @Test
+  void directoryOfALaterVersion_isNeitherUsedNorPurged() throws IOException {
+    StateDir directory = StateDir.open(root);
+    Files.writeString(root.resolve("created-by-up"), "2\n");
+    String both = "has format 2, but this version supports formats up to 1";
+
+    assertThatThrownBy(() -> StateDir.open(root)).hasMessageContaining(both);
+    assertThatThrownBy(directory::remove).hasMessageContaining(both);
+    assertThat(root.resolve("volumes")).exists();
+  }
+
   /// That release took any directory, and used a `logs` that was there.
   @Test
   void directoryOfTheFirstRelease_opens_andKeepsWhatWasThereBefore() throws IOException {
