@@ -12,6 +12,10 @@
   <artifactId>node-server</artifactId>
   <name>Kvorum node: server</name>
 
+  <properties>
+    <test.threads>2</test.threads>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>

@@ -12,6 +12,10 @@
   <artifactId>node-transport</artifactId>
   <name>Kvorum node: transport</name>
 
+  <properties>
+    <test.threads>2</test.threads>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>

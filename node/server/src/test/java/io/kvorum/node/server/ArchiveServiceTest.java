@@ -25,7 +25,6 @@ import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.MemberAddRequest;
 import io.kvorum.node.proto.etcd.MemberPromoteRequest;
 import io.kvorum.node.proto.etcd.TxnRequest;
-import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.member.MemberBackend;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.transport.rpc.ApiError;
@@ -102,9 +101,10 @@ final class ArchiveServiceTest {
     try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node first = cluster.node(1);
       putUntilDone(first, "k", "v");
-      var add = MemberAddRequest.newBuilder().addPeerURLs(cluster.spare(0).peerUrl());
+      LocalCluster.Node learner = cluster.spare();
+      var add = MemberAddRequest.newBuilder().addPeerURLs(learner.peerUrl());
       long id = first.cluster().memberAdd(add.setIsLearner(true).build()).getMember().getID();
-      LocalCluster.Node learner = cluster.respare(id);
+
       learner.join();
       learner.awaitOpen();
       var promote = MemberPromoteRequest.newBuilder().setID(id).build();
@@ -119,7 +119,7 @@ final class ArchiveServiceTest {
       assertThat(before.getEpochs(0)).isEqualTo(epochs(first).getEpochs(0));
 
       cluster.nodes().forEach(LocalCluster.Node::kill);
-      learner.start(new MemberConfig.BootstrapMode.Resume(true));
+      learner.resume("--force-new-cluster");
       putUntilDone(learner, "k", "alone");
 
       var after = epochs(learner).getEpochsList();

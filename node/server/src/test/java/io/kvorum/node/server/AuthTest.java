@@ -18,8 +18,6 @@ import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.config.AuthSettings;
-import io.kvorum.node.config.NodeConfig;
-import io.kvorum.node.config.Retention;
 import io.kvorum.node.config.TokenSpec;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.net.users.ManagedUsers;
@@ -65,7 +63,6 @@ import io.kvorum.node.transport.rpc.CallScope;
 import io.kvorum.node.transport.rpc.ClientIdentity;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Golden;
-import io.kvorum.testkit.Pacing;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -153,7 +150,7 @@ class AuthTest {
     }
   }
 
-  /// A longer lease in an open store tells when the closed one's would have expired.
+  /// A lease in an open store tells when the closed one's would have expired.
   @Test
   void closedStore_expiresNoLease_becauseNobodyCanRenewIt() {
     try (var closed = LocalCluster.started(directory.resolve("closed"), 1);
@@ -162,8 +159,10 @@ class AuthTest {
       restartAwaiting(closed, "id");
       long before = keys(closed.leader());
 
-      putWithLease(open.node(1), 6);
-      Await.until("the longer lease ends", LocalCluster.BOUND, () -> keys(open.node(1)) == 0);
+      closed.skip(Duration.ofSeconds(60));
+      putWithLease(open.node(1), 60);
+      open.skip(Duration.ofSeconds(59));
+      Await.until("the other lease ends", LocalCluster.BOUND, () -> keys(open.node(1)) == 0);
 
       assertThat(keys(closed.node(1))).isEqualTo(before);
     }
@@ -212,7 +211,7 @@ class AuthTest {
     try (var cluster = LocalCluster.started(directory, 1)) {
       enable(cluster.node(1));
       var backend = (Backend) cluster.node(1).status();
-      String own = Long.toHexString(LocalCluster.CLUSTER_ID);
+      String own = Long.toHexString(cluster.id());
 
       assertThat(isBelieved(backend, false, "root", own)).isTrue();
       assertThat(isBelieved(backend, false, "user", own)).isFalse();
@@ -227,7 +226,10 @@ class AuthTest {
     var believed = new AtomicBoolean();
     var interceptor =
         new OperatorConfirmation(
-            LocalCluster.CLUSTER_ID, backend::accounts, hasAdminPort, () -> believed.set(true));
+            backend.header(0).getClusterId(),
+            backend::accounts,
+            hasAdminPort,
+            () -> believed.set(true));
     var headers = new Metadata();
     headers.put(Metadata.Key.of("kvorum-quorum", Metadata.ASCII_STRING_MARSHALLER), clusterId);
     var caller = new ClientIdentity.Known(new Identity(user, backend.accounts().revision(), true));
@@ -343,9 +345,9 @@ class AuthTest {
   @Test
   void observerWithASignedToken_outlastsOtherChanges() throws Exception {
     Path secret = Files.writeString(directory.resolve("secret"), "secret");
-    var tokens = TokenSpec.parse("jwt,sign-method=HS256,priv-key=" + secret);
-    var settings = new AuthSettings(tokens, TokenSpec.DEFAULT_TTL, 4, false);
-    try (var cluster = LocalCluster.of(directory, 1).withAuth(settings).start()) {
+    String tokens = "jwt,sign-method=HS256,priv-key=" + secret;
+
+    try (var cluster = LocalCluster.of(directory, 1).with("--auth-token=" + tokens).start()) {
       var node = cluster.node(1);
       Calls.put(node, "election/1", "first");
       Calls.put(node, "election/2", "second");
@@ -412,11 +414,8 @@ class AuthTest {
   }
 
   @Test
-  @Tag("slow")
-  void tokenInUseAtOneMember_isValidAtTheOthers_butAnUnusedOneExpires() {
-    var ttl = Duration.ofSeconds(8);
-    var settings = new AuthSettings(new TokenSpec.Simple(), ttl, 4, false);
-    try (var cluster = LocalCluster.of(directory, 3).withAuth(settings).start()) {
+  void tokenInUseAtOneMember_isValidAtTheOthers_butAnUnusedOneExpires() throws Exception {
+    try (var cluster = LocalCluster.started(directory, 3)) {
       LocalCluster.Node node = cluster.node(1);
       enable(node);
       String unused = signIn(node, "user", "user");
@@ -426,15 +425,28 @@ class AuthTest {
       String calling = signIn(node, "user", "user");
       String watching = signIn(node, "user", "user");
       var watch = with(watching, WatchGrpc.newBlockingV2Stub(node.channel())).watch();
-      for (int second = 0; second < ttl.toSeconds() + 2; second++) {
-        assertThat(get(node, calling, "k", true)).isEqualTo("OK");
-        Pacing.pause(Duration.ofSeconds(1));
-      }
+      // The stream holds its token from when the member has seen it.
+      assertThat(
+              watch.write(
+                  WatchRequest.newBuilder()
+                      .setCreateRequest(WatchCreateRequest.newBuilder().setKey(bytes("k")))
+                      .build()))
+          .isTrue();
+      assertThat(watch.read()).matches(WatchResponse::getCreated);
+
+      Duration mostOfALife = TokenSpec.DEFAULT_TTL.multipliedBy(2).dividedBy(3);
+      cluster.skip(mostOfALife);
+      assertThat(get(node, calling, "k", true)).isEqualTo("OK");
+      cluster.skip(mostOfALife);
 
       for (LocalCluster.Node each : cluster.nodes().reversed()) {
-        assertThat(List.of(calling, watching, unused))
-            .map(token -> get(each, token, "k", true))
-            .containsExactly("OK", "OK", BAD_TOKEN);
+        for (String token : List.of(calling, watching)) {
+          Await.until(
+              "the use is known",
+              LocalCluster.BOUND,
+              () -> get(each, token, "k", true).equals("OK"));
+        }
+        assertThat(get(each, unused, "k", true)).isEqualTo(BAD_TOKEN);
       }
       watch.cancel("done", null);
     }
@@ -461,7 +473,7 @@ class AuthTest {
   /// would wait longer than this client, and it would never learn that it must log in again.
   @Test
   void tokenOfALongerLog_isRejectedBeforeTheClientsDeadline() throws Exception {
-    String old = tokenOfALongerLog(new TokenSpec.Simple());
+    String old = tokenOfALongerLog("simple");
     try (var cluster =
             LocalCluster.of(directory, 3).withRequestTimeout(LocalCluster.BOUND).start();
         var timer = Executors.newSingleThreadScheduledExecutor()) {
@@ -488,19 +500,20 @@ class AuthTest {
   @Test
   void signedTokenOfALongerLog_staysValid() throws Exception {
     Path secret = Files.writeString(directory.resolve("secret"), "secret");
-    var tokens = TokenSpec.parse("jwt,sign-method=HS256,priv-key=" + secret);
+    String tokens = "jwt,sign-method=HS256,priv-key=" + secret;
     String old = tokenOfALongerLog(tokens);
-    var settings = new AuthSettings(tokens, TokenSpec.DEFAULT_TTL, 4, false);
-    try (var cluster = LocalCluster.of(directory, 1).withAuth(settings).start()) {
+
+    try (var cluster = LocalCluster.of(directory, 1).with("--auth-token=" + tokens).start()) {
       enable(cluster.node(1));
       assertThat(put(cluster.node(1), old, "k")).isEqualTo("OK");
       assertThat(watch(cluster.node(1), old, "k")).isEqualTo("true false 0 ");
     }
   }
 
-  private String tokenOfALongerLog(TokenSpec tokens) {
-    var settings = new AuthSettings(tokens, TokenSpec.DEFAULT_TTL, 4, false);
-    try (var cluster = LocalCluster.of(directory.resolve("old"), 1).withAuth(settings).start()) {
+  private String tokenOfALongerLog(String tokens) {
+
+    try (var cluster =
+        LocalCluster.of(directory.resolve("old"), 1).with("--auth-token=" + tokens).start()) {
       LocalCluster.Node node = cluster.node(1);
       for (int i = 0; i < 100; i++) {
         var _ = auth(node, "").roleAdd(AuthRoleAddRequest.newBuilder().setName("r" + i).build());
@@ -812,10 +825,8 @@ class AuthTest {
   @Tag("slow")
   void usersReachAMemberWithASnapshot() throws Exception {
     try (var cluster = LocalCluster.of(directory, 3)) {
-      cluster.withLimits(
-          new NodeConfig.Limits(0, 1_572_864, 128, 1, true, 5, new Retention.Everything(), 0));
-      cluster.nodes().forEach(LocalCluster.Node::bootstrap);
-      cluster.nodes().forEach(LocalCluster.Node::awaitOpen);
+      cluster.with("--snapshot-catchup-entries=5");
+      cluster.start();
       LocalCluster.Node late = cluster.node(3);
       late.kill();
       Calls.putUntilDone(cluster.node(1), "before", "0");

@@ -35,7 +35,7 @@ final class Calls {
   /// Puts until it works, for a cluster that is just choosing a leader.
   static void putUntilDone(LocalCluster.Node node, String key, String value) {
     Await.until(
-        key + " is put through member " + node.id,
+        key + " is put through member " + node.id(),
         LocalCluster.BOUND,
         () -> put(node, key, value).hasHeader());
   }

@@ -6,8 +6,6 @@ import static io.kvorum.node.server.Calls.put;
 import static io.kvorum.node.server.Calls.putUntilDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.config.NodeConfig;
-import io.kvorum.node.config.Retention;
 import io.kvorum.node.datadir.StopReason;
 import io.kvorum.node.proto.etcd.Member;
 import io.kvorum.node.proto.etcd.MemberAddRequest;
@@ -17,7 +15,6 @@ import io.kvorum.node.proto.etcd.MemberRemoveRequest;
 import io.kvorum.node.proto.etcd.MemberUpdateRequest;
 import io.kvorum.node.proto.etcd.MoveLeaderRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
-import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.testkit.Await;
 import java.nio.file.Path;
 import java.util.List;
@@ -37,7 +34,7 @@ class ClusterMembershipTest {
       }
       Await.until("the last write is everywhere", LocalCluster.BOUND, () -> holds(last, "k49"));
       cluster.nodes().forEach(LocalCluster.Node::kill);
-      last.start(new MemberConfig.BootstrapMode.Resume(true));
+      last.resume("--force-new-cluster");
       putUntilDone(last, "after", "all");
       for (int i = 0; i < 50; i++) {
         assertThat(get(last, "k" + i)).isEqualTo("v" + i);
@@ -56,7 +53,7 @@ class ClusterMembershipTest {
     try (var cluster = LocalCluster.started(directory, 3)) {
       var one = cluster.follower();
       one.kill();
-      one.start(new MemberConfig.BootstrapMode.Resume(true));
+      one.resume("--force-new-cluster");
       putUntilDone(one, "a", "b");
       assertThat(members(one)).hasSize(3);
     }
@@ -75,12 +72,13 @@ class ClusterMembershipTest {
 
   @Test
   void learnerJoinsBySnapshot_isPromoted_andRemoved() throws Exception {
-    try (var cluster = LocalCluster.started(directory, 1)) {
+    try (var cluster =
+        LocalCluster.of(directory, 1).with("--strict-reconfig-check=false").start()) {
       var first = cluster.node(1);
       for (int i = 0; i < 100; i++) {
         put(first, "k" + i, "v" + i);
       }
-      var joiner = cluster.spare(0);
+      var joiner = cluster.spare();
       Member added =
           first
               .cluster()
@@ -92,7 +90,6 @@ class ClusterMembershipTest {
               .getMember();
       assertThat(added.getName()).isEmpty();
       assertThat(added.getIsLearner()).isTrue();
-      joiner = cluster.respare(added.getID());
       joiner.join();
       joiner.awaitOpen();
       assertThat(
@@ -107,10 +104,10 @@ class ClusterMembershipTest {
                   .getValue()
                   .toStringUtf8())
           .isEqualTo("v99");
-      var learner = joiner;
-      assertThat(errorOf(() -> put(learner, "x", "y")))
+
+      assertThat(errorOf(() -> put(joiner, "x", "y")))
           .isEqualTo("FAILED_PRECONDITION etcdserver: rpc not supported for learner");
-      assertThat(errorOf(() -> get(learner, "k1")))
+      assertThat(errorOf(() -> get(joiner, "k1")))
           .isEqualTo("FAILED_PRECONDITION etcdserver: rpc not supported for learner");
 
       Await.until(
@@ -125,7 +122,6 @@ class ClusterMembershipTest {
       putUntilDone(joiner, "through", "the new voter");
       assertThat(get(first, "through")).isEqualTo("the new voter");
 
-      // A connection must have held for five seconds before a voter may be removed.
       Await.until(
           "the new voter is removed",
           LocalCluster.BOUND,
@@ -143,24 +139,17 @@ class ClusterMembershipTest {
 
   @Test
   void memberThatLagsBehind_followsALeaderItHasNotHeardOf() {
-    try (var cluster =
-        LocalCluster.of(directory, 3)
-            .withLimits(
-                new NodeConfig.Limits(
-                    0, 1_572_864, 128, 1, false, 5_000, new Retention.Everything(), 0))) {
-      cluster.nodes().forEach(LocalCluster.Node::bootstrap);
-      cluster.nodes().forEach(LocalCluster.Node::awaitOpen);
+    try (var cluster = LocalCluster.of(directory, 3).with("--strict-reconfig-check=false")) {
+      cluster.start();
       var old = cluster.node(3);
       old.kill();
       var first = cluster.node(1);
       putUntilDone(first, "k", "before");
-      var joiner = cluster.spare(0);
-      Member added =
+      var latest = cluster.spare();
+      var _ =
           first
               .cluster()
-              .memberAdd(MemberAddRequest.newBuilder().addPeerURLs(joiner.peerUrl()).build())
-              .getMember();
-      var latest = cluster.respare(added.getID());
+              .memberAdd(MemberAddRequest.newBuilder().addPeerURLs(latest.peerUrl()).build());
       latest.join();
       latest.awaitOpen();
       Await.until(
@@ -171,7 +160,7 @@ class ClusterMembershipTest {
                 cluster
                     .leader()
                     .maintenance()
-                    .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(latest.id).build());
+                    .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(latest.id()).build());
             return latest.leads();
           });
       old.resume();
@@ -194,12 +183,12 @@ class ClusterMembershipTest {
       assertThat(
               errorOf(() ->
                   node.cluster()
-                      .memberPromote(MemberPromoteRequest.newBuilder().setID(node.id).build())))
+                      .memberPromote(MemberPromoteRequest.newBuilder().setID(node.id()).build())))
           .isEqualTo("FAILED_PRECONDITION etcdserver: can only promote a learner member");
       assertThat(
               errorOf(() ->
                   node.cluster()
-                      .memberRemove(MemberRemoveRequest.newBuilder().setID(node.id).build())))
+                      .memberRemove(MemberRemoveRequest.newBuilder().setID(node.id()).build())))
           .isEqualTo(
               "UNKNOWN etcdserver: re-configuration failed due to not enough started members");
       assertThat(
@@ -256,14 +245,14 @@ class ClusterMembershipTest {
               errorOf(() ->
                   target
                       .maintenance()
-                      .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(target.id).build())))
+                      .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(target.id()).build())))
           .isEqualTo("FAILED_PRECONDITION etcdserver: not leader");
       var moved =
           leader
               .maintenance()
-              .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(target.id).build());
+              .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(target.id()).build());
       assertThat(moved.hasHeader()).isFalse();
-      assertThat(cluster.leader().id).isEqualTo(target.id);
+      assertThat(cluster.leader().id()).isEqualTo(target.id());
       putUntilDone(leader, "after", "the move");
     }
   }

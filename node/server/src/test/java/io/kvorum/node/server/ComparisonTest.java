@@ -5,7 +5,6 @@ import static io.kvorum.node.server.Calls.put;
 import static io.kvorum.node.server.Calls.putUntilDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
@@ -33,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class ComparisonTest {
 
   private static final int KEYS = 20;
+  private static final String NEVER = "--feature-gates=CompactHashCheck=false";
 
   @TempDir Path directory;
 
@@ -45,17 +45,17 @@ final class ComparisonTest {
       LocalCluster.Node right = cluster.leader();
       assertThat(alarms(right))
           .containsExactly(
-              AlarmMember.newBuilder().setMemberID(wrong.id).setAlarm(AlarmType.CORRUPT).build());
+              AlarmMember.newBuilder().setMemberID(wrong.id()).setAlarm(AlarmType.CORRUPT).build());
       put(right, "k1", "new");
       assertThat(get(cluster.follower(), "k1")).isEqualTo("new");
 
       // Once accused, it lets no client in before it has compared.
-      wrong.resume();
+      wrong.resume("--ignore-damage");
       assertEnds(wrong);
-      assertThat(wrong.services()).isEmpty();
+      assertThat(wrong.hasOpened()).isFalse();
 
       var _ =
-          right.cluster().memberRemove(MemberRemoveRequest.newBuilder().setID(wrong.id).build());
+          right.cluster().memberRemove(MemberRemoveRequest.newBuilder().setID(wrong.id()).build());
       Await.until(
           "the alarm goes with its member", LocalCluster.BOUND, () -> alarms(right).isEmpty());
     }
@@ -64,9 +64,9 @@ final class ComparisonTest {
   /// `--corrupt-check-time`, without the comparisons that members make by themselves.
   @Test
   void timeOfComparisons_isKept() throws Exception {
-    var often = new NodeConfig.Comparisons(false, false, Duration.ofMillis(300));
-    try (var cluster = LocalCluster.of(directory, 3).withComparisons(often)) {
-      cluster.nodes().forEach(LocalCluster.Node::bootstrap);
+
+    try (var cluster = LocalCluster.of(directory, 3).with(NEVER, "--corrupt-check-time=300ms")) {
+      cluster.start();
       assertEnds(resumeAltered(cluster));
     }
   }
@@ -74,14 +74,15 @@ final class ComparisonTest {
   /// All that the others have, it has too, so their hashes agree.
   @Test
   void memberThatIsAhead_isFound() throws Exception {
-    var often = new NodeConfig.Comparisons(false, false, Duration.ofMillis(300));
-    try (var cluster = LocalCluster.of(directory, 3).withComparisons(often).start()) {
+
+    try (var cluster =
+        LocalCluster.of(directory, 3).with(NEVER, "--corrupt-check-time=300ms").start()) {
       putUntilDone(cluster.leader(), "k", "value");
       LocalCluster.Node ahead = cluster.follower();
       assertThat(get(ahead, "k")).isEqualTo("value");
       ahead.stop();
       alter(
-          directory.resolve("m" + ahead.id),
+          ahead,
           (store, batch) -> {
             AppliedState state = AppliedState.read(store.latest());
             state.atRevision(state.revision() + 10).write(batch);
@@ -94,37 +95,35 @@ final class ComparisonTest {
   /// The gate InitialCorruptCheck.
   @Test
   void comparisonBeforeServing_letsNobodySeeWhatIsWrong() throws Exception {
-    var first = new NodeConfig.Comparisons(true, false, Duration.ZERO);
-    try (var cluster = LocalCluster.of(directory, 3).withComparisons(first)) {
-      cluster.nodes().forEach(LocalCluster.Node::bootstrap);
-      cluster.nodes().forEach(LocalCluster.Node::awaitOpen);
+
+    try (var cluster = LocalCluster.of(directory, 3).with(NEVER + ",InitialCorruptCheck=true")) {
+      cluster.start();
       LocalCluster.Node wrong = resumeAltered(cluster);
       assertEnds(wrong);
-      assertThat(wrong.services()).isEmpty();
+      assertThat(wrong.hasOpened()).isFalse();
     }
   }
 
   /// Only one member compares by itself, and its next full comparison is due after the test's end.
   @Test
   void alteredOldRow_isFoundAfterACompaction_byAPartialComparison() throws Exception {
-    var never = new NodeConfig.Comparisons(false, false, Duration.ZERO);
-    try (var cluster = LocalCluster.of(directory, 3).withComparisons(never)) {
-      cluster.nodes().forEach(LocalCluster.Node::bootstrap);
-      cluster.nodes().forEach(LocalCluster.Node::awaitOpen);
+
+    try (var cluster = LocalCluster.of(directory, 3).with(NEVER)) {
+      cluster.start();
       LocalCluster.Node comparing = cluster.nodes().getFirst();
       putUntilDone(comparing, "k", "value");
       for (int i = 0; i < KEYS; i++) {
         putUntilDone(comparing, "large" + i, "v".repeat(1_000_000));
       }
       comparing.stop();
-      cluster.withComparisons(new NodeConfig.Comparisons(true, true, Duration.ZERO));
-      comparing.resume();
+      comparing.resume("--feature-gates=CompactHashCheck=true,InitialCorruptCheck=true");
       comparing.awaitOpen();
 
-      LocalCluster.Node wrong = cluster.withComparisons(never).nodes().getLast();
+      LocalCluster.Node wrong = cluster.nodes().getLast();
       resumeAltered(wrong);
       wrong.awaitOpen();
       var _ = comparing.kv().compact(CompactionRequest.newBuilder().setRevision(KEYS).build());
+      cluster.skip(Duration.ofSeconds(5));
       assertEnds(wrong);
     }
   }
@@ -142,7 +141,7 @@ final class ComparisonTest {
 
   private void resumeAltered(LocalCluster.Node wrong) throws IOException {
     wrong.stop();
-    alterRow(directory.resolve("m" + wrong.id));
+    alterRow(wrong);
     wrong.resume();
   }
 
@@ -157,7 +156,7 @@ final class ComparisonTest {
   }
 
   /// Changes the last byte of the first live key's value.
-  private static void alterRow(Path member) throws IOException {
+  private static void alterRow(LocalCluster.Node member) throws IOException {
     alter(
         member,
         (store, batch) -> {
@@ -170,10 +169,10 @@ final class ComparisonTest {
         });
   }
 
-  private static void alter(Path member, BiConsumer<KvStore, KvStore.Batch> change)
+  private static void alter(LocalCluster.Node member, BiConsumer<KvStore, KvStore.Batch> change)
       throws IOException {
     Path generation;
-    try (Stream<Path> generations = Files.list(member.resolve("state"))) {
+    try (Stream<Path> generations = Files.list(member.stateDirectory())) {
       generation = generations.sorted().toList().getLast();
     }
     RocksStore store = RocksStore.open(generation, StoreSettings.DEFAULT, _ -> {});

@@ -53,7 +53,7 @@ final class CostlyTransactionsTest {
         assertThat(answer(node, txn)).isEqualTo(TOO_MUCH);
         assertThat(answer(node, writing(txn))).isEqualTo(TOO_MUCH);
       }
-      assertThat(answer(node, reading(_ -> all.toBuilder()))).contains("the response is too large");
+      assertThat(answer(node, reading(_ -> all.toBuilder()))).isEqualTo(TOO_MUCH);
       assertThat(answer(node, writing(reading(_ -> all.toBuilder())))).isEqualTo(TOO_MUCH);
       assertThat(Calls.get(node, "written")).isEmpty();
 

@@ -10,9 +10,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
-import io.kvorum.node.config.AuthSettings;
-import io.kvorum.node.config.SignMethod;
-import io.kvorum.node.config.TokenSpec;
 import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.auth.UserAddOptions;
 import io.kvorum.node.proto.election.ElectionGrpc;
@@ -119,8 +116,7 @@ final class ErrorsIT {
     }
     try (var cluster = LocalCluster.of(Files.createDirectory(directory.resolve("three")), 3)) {
       cluster.withRequestTimeout(Duration.ofMillis(1_500));
-      cluster.nodes().forEach(LocalCluster.Node::bootstrap);
-      cluster.nodes().forEach(LocalCluster.Node::awaitOpen);
+      cluster.start();
       withoutAMajority(cluster);
     }
     verifiersOnly();
@@ -238,7 +234,7 @@ final class ErrorsIT {
             node.maintenance().moveLeader(MoveLeaderRequest.newBuilder().setTargetID(99).build()));
     expect(
         "FAILED_PRECONDITION etcdserver: can only promote a learner member",
-        () -> promote(node, node.id));
+        () -> promote(node, node.id()));
     long learner = node.cluster().memberAdd(add("http://127.0.0.9:2380", true)).getMember().getID();
     expect(
         "FAILED_PRECONDITION etcdserver: can only promote a learner member which is in sync with"
@@ -432,13 +428,13 @@ final class ErrorsIT {
         () ->
             leader
                 .maintenance()
-                .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(lost.id).build()));
+                .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(lost.id()).build()));
     expect(
         "UNAVAILABLE etcdserver: unhealthy cluster",
         () ->
             leader
                 .cluster()
-                .memberRemove(MemberRemoveRequest.newBuilder().setID(other.id).build()));
+                .memberRemove(MemberRemoveRequest.newBuilder().setID(other.id()).build()));
     var observed = new ArrayList<Iterator<LeaderResponse>>();
     Thread killing = Thread.startVirtualThread(other::kill);
     Await.until(
@@ -478,10 +474,9 @@ final class ErrorsIT {
   private void verifiersOnly() throws Exception {
     var certificates = new Certificates(directory);
     certificates.openssl("ec", "-in", "ca.key", "-pubout", "-out", "ca.pub");
-    var tokens =
-        new TokenSpec.Jwt(certificates.file("ca.pub"), "", SignMethod.ES256, Duration.ofMinutes(5));
+
     try (var cluster = LocalCluster.of(Files.createDirectory(directory.resolve("verifier")), 1)) {
-      cluster.withAuth(new AuthSettings(tokens, Duration.ofMinutes(5), 4, false));
+      cluster.with("--auth-token=jwt,sign-method=ES256,pub-key=" + certificates.file("ca.pub"));
       LocalCluster.Node node = cluster.node(1);
       node.bootstrap();
       node.awaitOpen();

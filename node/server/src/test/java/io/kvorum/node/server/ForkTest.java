@@ -4,10 +4,9 @@ import static io.kvorum.node.server.Calls.get;
 import static io.kvorum.node.server.Calls.putUntilDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.datadir.NamedMember;
 import io.kvorum.node.datadir.StateDirectory;
 import io.kvorum.node.datadir.StopReason;
-import io.kvorum.node.server.config.MemberConfig.BootstrapMode;
+import io.kvorum.node.proto.etcd.MemberAddRequest;
 import io.kvorum.testkit.Await;
 import java.nio.file.Path;
 import java.util.List;
@@ -27,7 +26,7 @@ final class ForkTest {
       putUntilDone(old, "key", "old");
       cluster.nodes().forEach(LocalCluster.Node::kill);
       List<LocalCluster.Node> others = cluster.nodes().subList(0, 2);
-      others.forEach(other -> StateDirectory.delete(directory.resolve("m" + other.id)));
+      others.forEach(other -> StateDirectory.delete(other.dataDirectory()));
       others.forEach(LocalCluster.Node::bootstrap);
       others.forEach(LocalCluster.Node::awaitOpen);
       for (int i = 0; i < 10; i++) {
@@ -38,13 +37,13 @@ final class ForkTest {
       Await.until(
           "it stops or serves",
           LocalCluster.BOUND,
-          () -> old.stopped().isDone() || !old.services().isEmpty());
+          () -> old.stopped().isDone() || old.hasOpened());
       assertThat(old.stopped().getNow(null)).isInstanceOf(StopReason.OtherHistory.class);
       old.kill();
       others.forEach(other -> putUntilDone(other, "key", "new"));
 
       cluster.nodes().forEach(LocalCluster.Node::kill);
-      old.start(new BootstrapMode.Resume(true));
+      old.resume("--force-new-cluster");
       old.awaitOpen();
       assertThat(get(old, "key")).isEqualTo("old");
     }
@@ -53,14 +52,22 @@ final class ForkTest {
   /// The first member of a cluster that has grown lists only itself, so it is its own quorum.
   @Test
   void firstMemberThatBeginsAgainAlone_stops_andTheOthersGoOn() throws Exception {
-    try (var cluster = LocalCluster.started(directory, 3)) {
+    try (var cluster =
+        LocalCluster.of(directory, 1).with("--strict-reconfig-check=false").start()) {
       LocalCluster.Node first = cluster.node(1);
+      for (int i = 0; i < 2; i++) {
+        LocalCluster.Node added = cluster.spare();
+        var _ =
+            first
+                .cluster()
+                .memberAdd(MemberAddRequest.newBuilder().addPeerURLs(added.peerUrl()).build());
+        added.join();
+        added.awaitOpen();
+      }
       putUntilDone(first, "key", "old");
       first.kill();
       StateDirectory.delete(directory.resolve("m1"));
-      first.start(
-          new BootstrapMode.NewCluster(
-              List.of(new NamedMember(first.id, "m1", first.peerUrls(), false))));
+      first.bootstrap();
 
       Await.until("it stops", LocalCluster.BOUND, () -> first.stopped().isDone());
       assertThat(first.stopped().getNow(null)).isInstanceOf(StopReason.OtherHistory.class);
@@ -81,7 +88,7 @@ final class ForkTest {
       putUntilDone(others.getFirst(), "key", "majority");
       others.forEach(other -> assertThat(get(other, "key")).isEqualTo("majority"));
       others.forEach(LocalCluster.Node::kill);
-      forced.start(new BootstrapMode.Resume(true));
+      forced.resume("--force-new-cluster");
       forced.awaitOpen();
       putUntilDone(forced, "key", "forced");
 

@@ -1,25 +1,21 @@
 package io.kvorum.node.server;
 
-import io.grpc.Context;
-import io.grpc.Contexts;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
-import io.grpc.Server;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyChannelBuilder;
-import io.grpc.netty.NettyServerBuilder;
-import io.kvorum.node.config.AuditLevel;
 import io.kvorum.node.config.AuthSettings;
 import io.kvorum.node.config.NodeConfig;
-import io.kvorum.node.config.Retention;
-import io.kvorum.node.config.TokenSpec;
+import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.datadir.DataDirectory;
-import io.kvorum.node.datadir.NamedMember;
+import io.kvorum.node.datadir.InitialCluster;
 import io.kvorum.node.datadir.StopReason;
+import io.kvorum.node.net.limits.HeapBudget;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
@@ -29,7 +25,6 @@ import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.cluster.peer.PeerPort;
 import io.kvorum.node.server.config.MemberConfig;
-import io.kvorum.node.server.config.MemberConfig.BootstrapMode;
 import io.kvorum.node.server.listener.ClientListeners;
 import io.kvorum.node.server.member.Member;
 import io.kvorum.node.server.member.RunningMember;
@@ -40,64 +35,75 @@ import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.limits.Machine;
+import io.kvorum.node.transport.logging.Protections;
 import io.kvorum.node.transport.rpc.CallScope;
 import io.kvorum.node.transport.rpc.ClientIdentity;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Loopback;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetSocketAddress;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Members in this process, on loopback addresses of their own and with real disks, that can be
-/// stopped, killed and started again.
+/// Members in this JVM, with the real flags, ports and disks, on loopback addresses of their own.
+/// They can be stopped, killed and started again, and their clock can skip ahead.
 public final class LocalCluster implements AutoCloseable {
   static final Duration BOUND = Duration.ofMinutes(2);
 
   private static final int PEER_PORT = 2380;
   private static final int CLIENT_PORT = 2379;
-  public static final long CLUSTER_ID = 0xc1;
+  private static final String TOKEN = "local";
+
+  /// Raft then has a thread of its own.
+  private static final int CPUS = 4;
 
   /// Names the caller as a certificate would, in a call that begins while auth is disabled.
   static final Metadata.Key<String> CERTIFIED_USER =
       Metadata.Key.of("certified-user", Metadata.ASCII_STRING_MARSHALLER);
 
   private final Path directory;
+  private final int founders;
   private final List<Node> nodes = new ArrayList<>();
-  private NodeConfig.Limits limits =
-      new NodeConfig.Limits(0, 1_572_864, 128, 1, true, 5_000, new Retention.Everything(), 0);
+  private final AtomicLong skippedNanos = new AtomicLong();
 
-  private int electionTicks = 10;
+  /// Of two flags with one name, the later counts.
+  private final List<String> flags =
+      new ArrayList<>(
+          List.of(
+              "--heartbeat-interval=20",
+              "--election-timeout=200",
+              "--watch-progress-notify-interval=500ms",
+              "--bcrypt-cost=4",
+              "--initial-cluster-token=" + TOKEN));
+
   private boolean hasDeadPeerUrls;
-  private Duration requestTimeout = Duration.ofMillis(5_400);
-  private NodeConfig.Comparisons comparisons =
-      new NodeConfig.Comparisons(false, true, Duration.ZERO);
+  private @Nullable Duration requestTimeout;
+  private @Nullable AuthSettings auth;
 
-  /// The cheapest hashes.
-  private AuthSettings auth =
-      new AuthSettings(new TokenSpec.Simple(), Duration.ofMinutes(5), 4, false);
-
-  private LocalCluster(Path directory) {
+  private LocalCluster(Path directory, int founders) {
     this.directory = directory;
+    this.founders = founders;
   }
 
   /// Members that know each other and have not started.
   public static LocalCluster of(Path directory, int size) {
-    var cluster = new LocalCluster(directory);
-    for (int i = 1; i <= size; i++) {
-      cluster.nodes.add(cluster.new Node(i, "m" + i));
+    var cluster = new LocalCluster(directory, size);
+    for (int i = 0; i < size; i++) {
+      var _ = cluster.spare();
     }
     return cluster;
   }
@@ -108,9 +114,7 @@ public final class LocalCluster implements AutoCloseable {
 
   /// For a test that a change of the leader would fail. Each election takes seconds.
   static LocalCluster startedWithSteadyLeader(Path directory, int size) {
-    LocalCluster cluster = of(directory, size);
-    cluster.electionTicks = 100;
-    return cluster.start();
+    return of(directory, size).with("--election-timeout=2000").start();
   }
 
   LocalCluster start() {
@@ -119,21 +123,19 @@ public final class LocalCluster implements AutoCloseable {
     return this;
   }
 
-  LocalCluster withLimits(NodeConfig.Limits changed) {
-    limits = changed;
+  /// Adds flags to every later start.
+  LocalCluster with(String... more) {
+    flags.addAll(List.of(more));
     return this;
   }
 
+  /// No flag sets it apart from the election timeout.
   LocalCluster withRequestTimeout(Duration changed) {
     requestTimeout = changed;
     return this;
   }
 
-  LocalCluster withComparisons(NodeConfig.Comparisons changed) {
-    comparisons = changed;
-    return this;
-  }
-
+  /// For the settings whose flags need an admin port with certificates.
   LocalCluster withAuth(AuthSettings changed) {
     auth = changed;
     return this;
@@ -143,6 +145,25 @@ public final class LocalCluster implements AutoCloseable {
   LocalCluster withDeadPeerUrls() {
     hasDeadPeerUrls = true;
     return this;
+  }
+
+  /// Moves the [clock][Machine#clock] of all members ahead.
+  void skip(Duration time) {
+    skippedNanos.addAndGet(time.toNanos());
+  }
+
+  public long id() {
+    return founding().clusterId();
+  }
+
+  private InitialCluster founding() {
+    return InitialCluster.parse(listOf(nodes.subList(0, founders)), TOKEN);
+  }
+
+  private static String listOf(List<Node> members) {
+    return members.stream()
+        .flatMap(node -> node.peerUrls().stream().map(url -> node.name + "=" + url))
+        .collect(Collectors.joining(","));
   }
 
   /// Counts from 1.
@@ -155,18 +176,9 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   /// A further member that is not part of the cluster yet.
-  Node spare(long memberId) {
-    var node = new Node(memberId, "m" + (nodes.size() + 1));
-    nodes.add(node);
-    return node;
-  }
-
-  /// The spare member once the cluster has given it an id; its addresses stay.
-  Node respare(long memberId) {
-    Node last = nodes.removeLast();
-    var node = new Node(memberId, last.name, last.address);
-    nodes.add(node);
-    return node;
+  Node spare() {
+    nodes.add(new Node("m" + (nodes.size() + 1)));
+    return nodes.getLast();
   }
 
   /// The running member that leads, as it sees it itself.
@@ -188,27 +200,36 @@ public final class LocalCluster implements AutoCloseable {
 
   @Override
   public void close() {
+    nodes.stream()
+        .map(node -> node.run)
+        .filter(Objects::nonNull)
+        .forEach(run -> run.process.abort());
     nodes.forEach(Node::kill);
   }
 
   /// One member, running or not.
   public final class Node {
-    public final long id;
     private final String name;
-    private final String address;
-    private @Nullable Member member;
-    private @Nullable TestListeners listeners;
-    private @Nullable ManagedChannel channel;
-    private CompletableFuture<StopReason> stopped = new CompletableFuture<>();
+    private final String address = Loopback.next(PEER_PORT, CLIENT_PORT);
 
-    private Node(long id, String name) {
-      this(id, name, Loopback.next(PEER_PORT, CLIENT_PORT));
+    /// Its latest run, which may have ended.
+    private @Nullable Run run;
+
+    private @Nullable ManagedChannel channel;
+
+    private Node(String name) {
+      this.name = name;
     }
 
-    private Node(long id, String name, String address) {
-      this.id = id;
-      this.name = name;
-      this.address = address;
+    /// A member that joins has an ID once it runs.
+    public long id() {
+      return nodes.indexOf(this) < founders
+          ? founding().memberId(name)
+          : latest().awaitStart().memberId();
+    }
+
+    public long clusterId() {
+      return LocalCluster.this.id();
     }
 
     public String peerUrl() {
@@ -223,44 +244,56 @@ public final class LocalCluster implements AutoCloseable {
       return address + ":" + CLIENT_PORT;
     }
 
-    private NamedMember named() {
-      return new NamedMember(id, name, peerUrls(), false);
+    Path dataDirectory() {
+      return directory.resolve(name);
     }
 
+    Path logDirectory() {
+      return DataDirectory.defaultLog(dataDirectory());
+    }
+
+    Path stateDirectory() {
+      return logDirectory().resolveSibling("state");
+    }
+
+    /// Does not wait, because the members of a new cluster ask each other first.
     void bootstrap() {
-      start(new BootstrapMode.NewCluster(nodes.stream().map(Node::named).toList()));
+      start(nodes.subList(0, founders));
     }
 
     void join() {
-      start(
-          new BootstrapMode.Join(
-              nodes.stream()
-                  .filter(node -> node == this || node.isRunning())
-                  .map(Node::named)
-                  .toList()));
+      start(nodes, "--initial-cluster-state=existing");
+      var _ = latest().awaitStart();
     }
 
-    void resume() {
-      start(new BootstrapMode.Resume(false));
+    /// @throws StartFailure if it does not start
+    void resume(String... more) {
+      start(nodes, more);
+      var _ = latest().awaitStart();
     }
 
-    void start(BootstrapMode bootstrapMode) {
-      stopped = new CompletableFuture<>();
-      var opened = new TestListeners(new InetSocketAddress(address, CLIENT_PORT));
-      listeners = opened;
-      try {
-        MemberConfig config = config(bootstrapMode);
-        var port =
-            new PeerPort(Machine.ofProcess(), config.peers(), config.limits().maxRequestBytes());
-        member = RunningMember.START.start(config, port, opened, new Events(stopped));
-      } catch (IOException failure) {
-        throw new UncheckedIOException(failure);
-      }
+    private void start(List<Node> listed, String... more) {
+      var all = new ArrayList<>(flags);
+      all.addAll(
+          List.of(
+              "--name=" + name,
+              "--data-dir=" + dataDirectory(),
+              "--listen-client-urls=http://" + endpoint(),
+              "--advertise-client-urls=http://" + endpoint(),
+              "--listen-peer-urls=" + peerUrl(),
+              "--initial-advertise-peer-urls=" + String.join(",", peerUrls()),
+              "--initial-cluster=" + listOf(listed)));
+      all.addAll(List.of(more));
+      run = new Run(all);
+    }
+
+    private Run latest() {
+      return Objects.requireNonNull(run, name + " was not started");
     }
 
     /// Files of its log, the oldest first.
     public List<String> logSegments() throws IOException {
-      try (Stream<Path> files = Files.list(directory.resolve(name).resolve("log"))) {
+      try (Stream<Path> files = Files.list(logDirectory())) {
         return files
             .map(file -> file.getFileName().toString())
             .filter(file -> file.endsWith(".log"))
@@ -269,85 +302,50 @@ public final class LocalCluster implements AutoCloseable {
       }
     }
 
-    private MemberConfig config(BootstrapMode bootstrapMode) throws IOException {
-      Path home = directory.resolve(name);
-      var directories =
-          new DataDirectory.Directories(
-              Files.createDirectories(home.resolve("log")),
-              Files.createDirectories(home.resolve("state")),
-              Files.createDirectories(home.resolve("received")));
-      return new MemberConfig(
-          Machine.ofProcess(),
-          new MemberConfig.Identity(CLUSTER_ID, id, name),
-          bootstrapMode,
-          List.of(),
-          directories,
-          new MemberConfig.Peers(
-              List.of(new InetSocketAddress(address, PEER_PORT)),
-              false,
-              peerUrls().stream().map(URI::create).toList(),
-              true,
-              false,
-              Optional.empty()),
-          List.of("http://" + endpoint()),
-          new NodeConfig.Timing(
-              20, electionTicks, true, requestTimeout.toMillis(), Duration.ofMillis(500)),
-          limits,
-          0,
-          comparisons,
-          new MemberConfig.Versions("3.6.11", "0.1.0"),
-          auth,
-          AuditLevel.NONE,
-          Optional.empty());
+    void awaitOpen() {
+      var _ = latest().awaitStart();
+      Await.until(name + " is open for clients", BOUND, this::hasOpened);
     }
 
-    void awaitOpen() {
-      Await.until(
-          name + " is open for clients", BOUND, () -> listeners != null && listeners.isOpen());
+    /// Whether its latest run has opened the client port.
+    boolean hasOpened() {
+      return latest().hasOpened;
     }
 
     boolean isRunning() {
-      return member != null;
+      return run != null && !run.exit.isDone() && !run.stopped.isDone();
     }
 
     boolean leads() {
-      Member running = member;
-      return running != null && running.status().currentStatus().leader();
+      return isRunning() && latest().started.isDone() && status().currentStatus().leader();
     }
 
     LocalStatus status() {
-      return running().status();
-    }
-
-    private Member running() {
-      if (member == null) {
-        throw new IllegalStateException(name + " does not run");
-      }
-      return member;
+      return latest().awaitStart().member().status();
     }
 
     /// Why the member stopped by itself, once it does.
     CompletableFuture<StopReason> stopped() {
-      return stopped;
+      return latest().stopped;
     }
 
     /// Ends at once; what is on disk stays.
     void kill() {
-      end(false);
+      end(EmbeddedMember::abort);
     }
 
     void stop() {
-      end(true);
+      end(EmbeddedMember::stop);
     }
 
-    private void end(boolean graceful) {
+    private void end(Consumer<EmbeddedMember> how) {
       if (channel != null) {
         channel.shutdownNow();
         channel = null;
       }
-      if (member != null) {
-        member.close(graceful);
-        member = null;
+      if (run != null) {
+        how.accept(run.process);
+        var _ = await(run.exit);
       }
     }
 
@@ -382,11 +380,6 @@ public final class LocalCluster implements AutoCloseable {
       return WatchGrpc.newStub(channel());
     }
 
-    /// The services as a front has them, to be called without a connection.
-    List<ServerServiceDefinition> services() {
-      return listeners == null ? List.of() : listeners.services;
-    }
-
     MaintenanceGrpc.MaintenanceBlockingStub maintenance() {
       return MaintenanceGrpc.newBlockingStub(channel()).withDeadlineAfter(2, TimeUnit.MINUTES);
     }
@@ -396,98 +389,157 @@ public final class LocalCluster implements AutoCloseable {
     }
   }
 
-  /// A plain gRPC server.
-  private static final class TestListeners implements ClientListeners {
-    private final ClientMemory memory = ClientMemory.ofHeap(Machine.ofProcess());
-    private final InetSocketAddress address;
-    private volatile @Nullable Server server;
-    private volatile List<ServerServiceDefinition> services = List.of();
+  private static <T> T await(CompletableFuture<T> result) {
+    return result.copy().orTimeout(BOUND.toSeconds(), TimeUnit.SECONDS).join();
+  }
 
-    TestListeners(InetSocketAddress address) {
-      this.address = address;
+  private record Started(Member member, long memberId) {}
+
+  /// One run of a member. It stands between the node and the member to observe them.
+  private final class Run implements Member.Start {
+    final CompletableFuture<Started> started = new CompletableFuture<>();
+    final CompletableFuture<StopReason> stopped = new CompletableFuture<>();
+    final EmbeddedMember process;
+    final CompletableFuture<Integer> exit;
+    volatile boolean hasOpened;
+
+    Run(List<String> flags) {
+      var machine =
+          new Machine(
+              HeapBudget.ofProcess(),
+              CPUS,
+              () -> System.nanoTime() + skippedNanos.get(),
+              new Protections());
+      process = new EmbeddedMember(flags, Map.of(), machine, this, started::completeExceptionally);
+      exit = process.launch(() -> {});
     }
 
-    boolean isOpen() {
-      return server != null;
+    Started awaitStart() {
+      try {
+        return await(started);
+      } catch (CompletionException e) {
+        if (e.getCause() instanceof StartFailure failure) {
+          var _ = await(exit);
+          throw failure;
+        }
+        throw e;
+      }
     }
 
     @Override
-    public void drain(long rejectMillis) {}
-
-    @Override
-    public boolean isDrained(boolean butOne) {
-      return true;
+    public Member start(
+        MemberConfig config, PeerPort port, ClientListeners listeners, MemberEvents events)
+        throws IOException {
+      Member member =
+          RunningMember.START.start(
+              adjusted(config), port, new Listeners(listeners, this), new Events(events, stopped));
+      started.complete(new Started(member, config.identity().memberId()));
+      return member;
     }
+  }
 
-    @Override
-    public ClientMemory memory() {
-      return memory;
-    }
+  private MemberConfig adjusted(MemberConfig config) {
+    NodeConfig.Timing usual = config.timing();
+    return new MemberConfig(
+        config.machine(),
+        config.identity(),
+        config.bootstrapMode(),
+        config.listedMembers(),
+        config.directories(),
+        config.peers(),
+        config.advertiseClientUrls(),
+        new NodeConfig.Timing(
+            usual.tickMillis(),
+            usual.electionTicks(),
+            usual.hastensFirstElection(),
+            requestTimeout == null ? usual.requestTimeoutMillis() : requestTimeout.toMillis(),
+            usual.watchProgressInterval()),
+        config.limits(),
+        config.memoryRequestBytes(),
+        config.comparisons(),
+        config.versions(),
+        auth == null ? config.auth() : auth,
+        config.audit(),
+        config.quorumProbeTls());
+  }
 
+  /// The real client ports, which also take [#CERTIFIED_USER].
+  private record Listeners(ClientListeners real, Run run) implements ClientListeners {
     @Override
     public void open(
         List<ServerServiceDefinition> services,
         HttpHandler v2,
         LocalStatus status,
         Predicate<HttpCall> isRoot) {
-      this.services = List.copyOf(services);
-      NettyServerBuilder builder = NettyServerBuilder.forAddress(address).directExecutor();
-      services.forEach(builder::addService);
-      builder.intercept(
+      var certifying =
           new ServerInterceptor() {
             @Override
             public <Q, S> ServerCall.Listener<Q> interceptCall(
                 ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
-              var scope = CallScope.of(Context.current(), memory.own(), null);
               String user = headers.get(CERTIFIED_USER);
               if (user != null) {
-                scope.setCredentials(() ->
-                    new ClientIdentity.Known(
-                        new Identity(user, ((Backend) status).accounts().revision(), true)));
+                CallScope.current()
+                    .setCredentials(() ->
+                        new ClientIdentity.Known(
+                            new Identity(user, ((Backend) status).accounts().revision(), true)));
               }
-              return Contexts.interceptCall(scope.context(), call, headers, next);
+              return next.startCall(call, headers);
             }
-          });
-      try {
-        server = builder.build().start();
-      } catch (IOException failure) {
-        throw new UncheckedIOException(failure);
-      }
+          };
+      real.open(
+          services.stream().map(each -> ServerInterceptors.intercept(each, certifying)).toList(),
+          v2,
+          status,
+          isRoot);
+      run.hasOpened = true;
+    }
+
+    @Override
+    public void drain(long rejectMillis) {
+      real.drain(rejectMillis);
+    }
+
+    @Override
+    public boolean isDrained(boolean butOne) {
+      return real.isDrained(butOne);
     }
 
     @Override
     public void close(long deadlineMillis) {
-      Server open = server;
-      if (open == null) {
-        return;
-      }
-      open.shutdown();
-      try {
-        if (!open.awaitTermination(Math.min(deadlineMillis, 500), TimeUnit.MILLISECONDS)) {
-          open.shutdownNow();
-          open.awaitTermination(5, TimeUnit.SECONDS);
-        }
-      } catch (InterruptedException interrupted) {
-        Thread.currentThread().interrupt();
-      }
+      real.close(deadlineMillis);
+    }
+
+    @Override
+    public ClientMemory memory() {
+      return real.memory();
     }
   }
 
-  private record Events(CompletableFuture<StopReason> stopped) implements MemberEvents {
+  private record Events(MemberEvents real, CompletableFuture<StopReason> stopped)
+      implements MemberEvents {
     @Override
-    public void opened() {}
+    public void opened() {
+      real.opened();
+    }
 
     @Override
-    public void logSynced(int entries, long bytes, long nanos) {}
+    public void logSynced(int entries, long bytes, long nanos) {
+      real.logSynced(entries, bytes, nanos);
+    }
 
     @Override
-    public void batchApplied(int entries, long nanos) {}
+    public void batchApplied(int entries, long nanos) {
+      real.batchApplied(entries, nanos);
+    }
 
     @Override
-    public void readServed(long nanos, Flow client, Supplier<String> request) {}
+    public void readServed(long nanos, Flow client, Supplier<String> request) {
+      real.readServed(nanos, client, request);
+    }
 
     @Override
     public void stopping(StopReason reason) {
+      real.stopping(reason);
       stopped.complete(reason);
     }
   }

@@ -10,8 +10,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
-import io.kvorum.node.config.NodeConfig;
-import io.kvorum.node.config.Retention;
 import io.kvorum.node.proto.etcd.AlarmMember;
 import io.kvorum.node.proto.etcd.AlarmRequest;
 import io.kvorum.node.proto.etcd.AlarmRequest.AlarmAction;
@@ -47,20 +45,16 @@ final class MaintenanceTest {
 
   @TempDir Path directory;
 
-  private LocalCluster cluster(long quotaBytes, Retention retention) {
-    LocalCluster cluster = LocalCluster.of(directory, 1).withLimits(limits(quotaBytes, retention));
-    cluster.node(1).bootstrap();
-    cluster.node(1).awaitOpen();
-    return cluster;
-  }
-
-  private static NodeConfig.Limits limits(long quotaBytes, Retention retention) {
-    return new NodeConfig.Limits(quotaBytes, 1_572_864, 128, 1, true, 5_000, retention, 0);
+  private LocalCluster cluster(long quotaBytes, String... flags) {
+    return LocalCluster.of(directory, 1)
+        .with("--quota-backend-bytes=" + quotaBytes)
+        .with(flags)
+        .start();
   }
 
   @Test
   void fullStore_isAlarmed_andWritableOnceSpaceIsFree() {
-    try (var cluster = cluster(QUOTA_BYTES, new Retention.Everything())) {
+    try (var cluster = cluster(QUOTA_BYTES)) {
       LocalCluster.Node node = cluster.node(1);
 
       int writes = 0;
@@ -86,13 +80,13 @@ final class MaintenanceTest {
 
   @Test
   void largerQuota_endsTheMembersAlarm_butNotThatOfAPerson() {
-    try (var cluster = cluster(QUOTA_BYTES, new Retention.Everything())) {
+    try (var cluster = cluster(QUOTA_BYTES)) {
       LocalCluster.Node node = cluster.node(1);
       fill(node);
       AlarmMember byHand = alarms(node).getFirst().toBuilder().setMemberID(7).build();
       alarm(node, AlarmAction.ACTIVATE, byHand);
 
-      restart(cluster, 2 * QUOTA_BYTES, new Retention.Everything());
+      restart(cluster, 2 * QUOTA_BYTES);
 
       Await.until("one alarm ends", LocalCluster.BOUND, () -> alarms(node).size() < 2);
       assertThat(alarms(node)).containsExactly(byHand);
@@ -113,7 +107,9 @@ final class MaintenanceTest {
 
   @Test
   void pressure_servesOverwritesOfManyQuotas_andRejectsOnlyWhatCannotFit() {
-    try (var cluster = cluster(QUOTA_BYTES, new Retention.Pressure(Duration.ofMillis(300)))) {
+    try (var cluster =
+        cluster(
+            QUOTA_BYTES, "--auto-compaction-mode=pressure", "--auto-compaction-retention=300ms")) {
       LocalCluster.Node node = cluster.node(1);
       for (int i = 0; i < 3 * QUOTA_BYTES / VALUE.length(); i++) {
         put(node, "k" + i % 2, VALUE);
@@ -131,15 +127,16 @@ final class MaintenanceTest {
 
   @Test
   void pressure_afterARestartWithALowerQuota_compacts() {
-    var retention = new Retention.Pressure(Duration.ofMillis(300));
-    try (var cluster = cluster(0, retention)) {
+
+    try (var cluster =
+        cluster(0, "--auto-compaction-mode=pressure", "--auto-compaction-retention=300ms")) {
       LocalCluster.Node node = cluster.node(1);
       for (int i = 0; i < 2 * QUOTA_BYTES / VALUE.length(); i++) {
         put(node, "k", VALUE);
       }
       assertThat(node.status().currentStatus().compactRevision()).isNegative();
 
-      restart(cluster, QUOTA_BYTES, retention);
+      restart(cluster, QUOTA_BYTES);
 
       put(node, "k", VALUE);
       Await.until(
@@ -147,9 +144,9 @@ final class MaintenanceTest {
     }
   }
 
-  private static void restart(LocalCluster cluster, long quotaBytes, Retention retention) {
+  private static void restart(LocalCluster cluster, long quotaBytes) {
     cluster.node(1).kill();
-    cluster.withLimits(limits(quotaBytes, retention)).node(1).resume();
+    cluster.with("--quota-backend-bytes=" + quotaBytes).node(1).resume();
     cluster.node(1).awaitOpen();
   }
 
@@ -170,7 +167,7 @@ final class MaintenanceTest {
 
   @Test
   void status_hasTheLiveBytesAndTheDisk_inTrailers() {
-    try (var cluster = cluster(0, new Retention.Everything())) {
+    try (var cluster = cluster(0)) {
       LocalCluster.Node node = cluster.node(1);
       put(node, "k", "x".repeat(50_000));
       put(node, "k", "x".repeat(10_000));
@@ -200,7 +197,7 @@ final class MaintenanceTest {
 
   @Test
   void corruptAlarm_stopsWrites_andReadsGoOn() {
-    try (var cluster = cluster(0, new Retention.Everything())) {
+    try (var cluster = cluster(0)) {
       LocalCluster.Node node = cluster.node(1);
       put(node, "k", "v");
       var corrupt = AlarmMember.newBuilder().setMemberID(7).setAlarm(AlarmType.CORRUPT).build();
@@ -219,7 +216,7 @@ final class MaintenanceTest {
 
   @Test
   void downgrade_isAnnounced_shownAndRecalled() {
-    try (var cluster = cluster(0, new Retention.Everything())) {
+    try (var cluster = cluster(0)) {
       LocalCluster.Node node = cluster.node(1);
       assertThat(downgrade(node, DowngradeAction.VALIDATE, "3.5").getVersion()).isEqualTo("3.6");
       assertThat(errorOf(() -> downgrade(node, DowngradeAction.ENABLE, "3.4")))
@@ -238,7 +235,8 @@ final class MaintenanceTest {
 
   @Test
   void history_isCompactedByItself() {
-    try (var cluster = cluster(0, new Retention.Period(Duration.ofMillis(300)))) {
+    try (var cluster =
+        cluster(0, "--auto-compaction-mode=periodic", "--auto-compaction-retention=300ms")) {
       LocalCluster.Node node = cluster.node(1);
       long written = put(node, "k", "1").getHeader().getRevision();
       put(node, "k", "2");

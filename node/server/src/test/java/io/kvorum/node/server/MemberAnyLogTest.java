@@ -47,6 +47,7 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -86,7 +87,7 @@ final class MemberAnyLogTest {
     grpc.addHandler(failures);
     try (var cluster = LocalCluster.started(directory, 3)) {
       LocalCluster.Node leader = cluster.leader();
-      long other = leader.id % 3 + 1;
+      long other = cluster.follower().id();
       var commands = new AnyCommands(new SplittableRandom(1));
       for (int sequence = 1; sequence <= 50; sequence++) {
         byte[] command = commands.next();
@@ -108,9 +109,16 @@ final class MemberAnyLogTest {
   private static final class Failures extends Handler {
     private final Queue<Throwable> causes = new ConcurrentLinkedQueue<>();
 
+    /// Other classes run at the same time. The threads of the members descend from the test's.
+    private final ThreadLocal<@Nullable Boolean> isOfThisTest = new InheritableThreadLocal<>();
+
+    Failures() {
+      isOfThisTest.set(true);
+    }
+
     @Override
     public void publish(LogRecord entry) {
-      if (entry.getThrown() != null) {
+      if (entry.getThrown() != null && isOfThisTest.get() != null) {
         causes.add(entry.getThrown());
       }
     }
@@ -130,7 +138,7 @@ final class MemberAnyLogTest {
       byte[] addition = addition("http://127.0.0.1:99999");
       long term = leader.maintenance().status(StatusRequest.getDefaultInstance()).getRaftTerm();
       var forward = new PeerMessage.ForwardMembership(1, 1, term, addition);
-      assertThat(Forger.send(leader, leader.id % 3 + 1, forward)).isEqualTo(Status.OK);
+      assertThat(Forger.send(leader, cluster.follower().id(), forward)).isEqualTo(Status.OK);
       for (LocalCluster.Node node : cluster.nodes()) {
         Await.until("the addition is known", LocalCluster.BOUND, () -> members(node) == 4);
       }
@@ -172,7 +180,7 @@ final class MemberAnyLogTest {
                 cluster.nodes().stream().filter(node -> node != leader).toList();
             others.forEach(LocalCluster.Node::kill);
             leader.kill();
-            writeWhatever(home, leader, new AnyCommands(random));
+            writeWhatever(leader, new AnyCommands(random));
             // Of these two only the first can lead, so that its log becomes that of all.
             leader.resume();
             others.getFirst().resume();
@@ -196,13 +204,10 @@ final class MemberAnyLogTest {
   }
 
   /// Adds entries to the log of the last leader, as of a later term in which it led.
-  private static void writeWhatever(Path home, LocalCluster.Node node, AnyCommands commands) {
-    var identity = new LogIdentity(LocalCluster.CLUSTER_ID, node.id);
+  private static void writeWhatever(LocalCluster.Node node, AnyCommands commands) {
+    var identity = new LogIdentity(node.clusterId(), node.id());
     try (DiskLog keeper =
-        DiskLog.open(
-            new SegmentDirectory(home.resolve("m" + node.id + "/log")),
-            LogOptions.DEFAULT,
-            identity)) {
+        DiskLog.open(new SegmentDirectory(node.logDirectory()), LogOptions.DEFAULT, identity)) {
       Log log = keeper.log();
       HardState before = log.recovered().hardState();
       long term = before.term() + 10;
@@ -216,7 +221,7 @@ final class MemberAnyLogTest {
         byte[] data = CommandCodec.encode(index, command);
         entries.add(new Entry(term, ++index, EntryType.COMMAND, data));
       }
-      log.append(entries, new HardState(term, new MemberId(node.id), before.commit()));
+      log.append(entries, new HardState(term, new MemberId(node.id()), before.commit()));
       log.sync();
     }
   }
@@ -267,8 +272,8 @@ final class MemberAnyLogTest {
 
   private static void assertServes(LocalCluster cluster) {
     for (LocalCluster.Node node : cluster.nodes()) {
-      putUntilDone(node, "key", "of " + node.id);
-      assertThat(get(node, "key")).isEqualTo("of " + node.id);
+      putUntilDone(node, "key", "of " + node.id());
+      assertThat(get(node, "key")).isEqualTo("of " + node.id());
     }
     long revision = Calls.range(cluster.node(1), "key").getHeader().getRevision();
     var request = HashKVRequest.newBuilder().setRevision(revision).build();

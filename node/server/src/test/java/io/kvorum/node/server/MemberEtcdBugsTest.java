@@ -64,8 +64,8 @@ final class MemberEtcdBugsTest {
   void issue19557_promotion_outlivesRestarts() {
     try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node first = cluster.node(1);
-      Member added = addLearner(first, cluster.spare(0).peerUrl());
-      LocalCluster.Node second = cluster.respare(added.getID());
+      LocalCluster.Node second = cluster.spare();
+      Member added = addLearner(first, second.peerUrl());
       second.join();
       second.awaitOpen();
       Await.until(

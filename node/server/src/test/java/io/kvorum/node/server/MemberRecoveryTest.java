@@ -38,7 +38,7 @@ class MemberRecoveryTest {
       node.bootstrap();
       putWhenOpen(node, "a");
       node.stop();
-      Path log = directory.resolve("m1/log");
+      Path log = directory.resolve("m1/member/log");
       Path earlier = directory.resolve("earlier");
       copy(log, earlier);
       node.resume();
@@ -50,7 +50,7 @@ class MemberRecoveryTest {
 
       Path mark = generation().resolve("INSTALLED");
       Files.writeString(mark, statePosition() + "\n");
-      node.resume();
+      node.resume("--ignore-damage");
       node.awaitOpen();
       assertThat(get(node, "b")).isEqualTo("b");
       assertThat(mark).doesNotExist();
@@ -106,13 +106,14 @@ class MemberRecoveryTest {
   }
 
   private Path generation() throws IOException {
-    try (Stream<Path> generations = Files.list(directory.resolve("m1/state"))) {
+    try (Stream<Path> generations = Files.list(directory.resolve("m1/member/state"))) {
       return generations.sorted().toList().getLast();
     }
   }
 
   private String statePosition() {
-    var home = new StateHolder(directory.resolve("m1/state"), StoreSettings.DEFAULT, _ -> {});
+    var home =
+        new StateHolder(directory.resolve("m1/member/state"), StoreSettings.DEFAULT, _ -> {});
     try {
       return home.current().kv().appliedTerm() + " " + home.current().kv().appliedIndex();
     } finally {
@@ -135,7 +136,7 @@ class MemberRecoveryTest {
   /// The newest segment's header: a block with the version at 8 and a checksum at its end.
   private void raiseLogFormat() throws IOException {
     List<Path> segments;
-    try (Stream<Path> files = Files.list(directory.resolve("m1/log"))) {
+    try (Stream<Path> files = Files.list(directory.resolve("m1/member/log"))) {
       segments = files.filter(file -> file.toString().endsWith(".log")).sorted().toList();
     }
     assertThat(segments).isNotEmpty();

@@ -5,8 +5,6 @@ import static io.kvorum.node.server.Calls.keepAliveOnce;
 import static io.kvorum.node.server.Calls.putUntilDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.config.NodeConfig;
-import io.kvorum.node.config.Retention;
 import io.kvorum.node.proto.etcd.LeaseGrantRequest;
 import io.kvorum.node.proto.etcd.MemberAddRequest;
 import io.kvorum.node.proto.etcd.MemberPromoteRequest;
@@ -21,9 +19,7 @@ final class SecondPeerUrlTest {
 
   private LocalCluster start() {
     return LocalCluster.of(directory, 2)
-        .withLimits(
-            new NodeConfig.Limits(
-                0, 1_572_864, 128, 1, false, 5_000, new Retention.Everything(), 0))
+        .with("--strict-reconfig-check=false")
         .withDeadPeerUrls()
         .start();
   }
@@ -44,12 +40,10 @@ final class SecondPeerUrlTest {
     try (var cluster = start()) {
       putUntilDone(cluster.leader(), "key", "value");
       LocalCluster.Node follower = cluster.follower();
-      var add =
-          MemberAddRequest.newBuilder()
-              .addAllPeerURLs(cluster.spare(0).peerUrls())
-              .setIsLearner(true);
+      LocalCluster.Node learner = cluster.spare();
+      var add = MemberAddRequest.newBuilder().addAllPeerURLs(learner.peerUrls()).setIsLearner(true);
       long id = follower.cluster().memberAdd(add.build()).getMember().getID();
-      LocalCluster.Node learner = cluster.respare(id);
+
       learner.join();
       learner.awaitOpen();
       var promote = MemberPromoteRequest.newBuilder().setID(id).build();

@@ -11,8 +11,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
-import io.kvorum.node.config.NodeConfig;
-import io.kvorum.node.config.Retention;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.datadir.offline.MemberHistory;
@@ -83,7 +81,7 @@ final class SmallDiskIT {
     try (var cluster = LocalCluster.started(directory, 3)) {
       LocalCluster.Node full = cluster.leader();
       LocalCluster.Node other = cluster.follower();
-      Volume volume = volumes.get((int) full.id - 1);
+      Volume volume = volumes.get(cluster.nodes().indexOf(full));
       awaitReserve(volume, 3);
       volume.leave(0);
       Await.until("it steps aside", LocalCluster.BOUND, () -> isOutOfRoom(full) && !full.leads());
@@ -114,7 +112,7 @@ final class SmallDiskIT {
     List.of(1, 2, 3).forEach(this::mount);
     try (var cluster = LocalCluster.startedWithSteadyLeader(directory, 3)) {
       LocalCluster.Node full = cluster.follower();
-      Volume volume = volumes.get((int) full.id - 1);
+      Volume volume = volumes.get(cluster.nodes().indexOf(full));
       // The log takes most of this before the first flush.
       volume.leave(70);
       for (int key = 0; key < 150; key++) {
@@ -251,10 +249,10 @@ final class SmallDiskIT {
   @Test
   void pressure_servesOverwritesOfTwiceTheDisk() {
     var _ = mount(1, "320M");
-    var retention = new Retention.Pressure(Duration.ofSeconds(2));
+
     try (var cluster =
         LocalCluster.of(directory, 1)
-            .withLimits(new NodeConfig.Limits(0, 1_572_864, 128, 1, true, 5_000, retention, 0))) {
+            .with("--auto-compaction-mode=pressure", "--auto-compaction-retention=2s")) {
       LocalCluster.Node node = cluster.node(1);
       node.bootstrap();
       node.awaitOpen();
@@ -339,7 +337,7 @@ final class SmallDiskIT {
     Await.until(
         "the reserve is made",
         LocalCluster.BOUND,
-        () -> volume.directory().resolve("RESERVE").toFile().length() >= mebibytes << 20);
+        () -> volume.directory().resolve("member/RESERVE").toFile().length() >= mebibytes << 20);
   }
 
   private static void awaitAlarms(LocalCluster.Node node, int count) {

@@ -5,8 +5,6 @@ import static io.kvorum.node.server.Calls.putUntilDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.stub.StreamObserver;
-import io.kvorum.node.config.NodeConfig;
-import io.kvorum.node.config.Retention;
 import io.kvorum.node.proto.etcd.WatchCreateRequest;
 import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
@@ -29,11 +27,8 @@ class SnapshotTest {
   @Test
   void memberBehindTheLogIsSentTheState_andItsWatchersMissNothing() throws Exception {
     try (var cluster = LocalCluster.of(directory, 3)) {
-      cluster.withLimits(
-          new NodeConfig.Limits(
-              0, 1_572_864, 128, 1, true, CATCH_UP_ENTRIES, new Retention.Everything(), 0));
-      cluster.nodes().forEach(LocalCluster.Node::bootstrap);
-      cluster.nodes().forEach(LocalCluster.Node::awaitOpen);
+      cluster.with("--snapshot-catchup-entries=" + CATCH_UP_ENTRIES);
+      cluster.start();
       var late = cluster.node(3);
       putUntilDone(cluster.node(1), "before", "0");
       late.kill();

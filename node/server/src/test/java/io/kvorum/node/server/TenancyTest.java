@@ -15,8 +15,6 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
-import io.kvorum.node.config.NodeConfig;
-import io.kvorum.node.config.Retention;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.proto.auth.Permission;
@@ -44,7 +42,6 @@ import io.kvorum.testkit.Golden;
 import io.kvorum.testkit.Seeds;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
@@ -56,6 +53,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Two tenants, `a` and `b`, with the prefixes `a/` and `b/`.
 final class TenancyTest {
+  private static final String SMALL_STORE = "--quota-backend-bytes=" + (8 << 20);
   private static final long QUOTA = 20_000;
   private static final long LEASE = 7;
 
@@ -122,9 +120,13 @@ final class TenancyTest {
   /// The retention is so long that the first write beyond the burst is not paid off in this test.
   @Test
   void rewrites_arePacedByWhatTheyStore_andTheNeighbourDoesNotWait() {
-    var retention = new Retention.Pressure(Duration.ofMinutes(10));
-    var limits = new NodeConfig.Limits(8 << 20, 1_572_864, 128, 1, true, 5_000, retention, 0);
-    try (var cluster = LocalCluster.of(directory, 1).withLimits(limits)) {
+
+    try (var cluster =
+        LocalCluster.of(directory, 1)
+            .with(
+                SMALL_STORE,
+                "--auto-compaction-mode=pressure",
+                "--auto-compaction-retention=10m")) {
       LocalCluster.Node node = cluster.node(1);
       node.bootstrap();
       node.awaitOpen();
@@ -155,9 +157,8 @@ final class TenancyTest {
   /// All of them arrive while the store is nearly empty.
   @Test
   void waitingRewrites_endAtTheQuota() {
-    var retention = new Retention.Everything();
-    var limits = new NodeConfig.Limits(8 << 20, 1_572_864, 128, 1, true, 5_000, retention, 0);
-    try (var cluster = LocalCluster.of(directory, 1).withLimits(limits)) {
+
+    try (var cluster = LocalCluster.of(directory, 1).with(SMALL_STORE)) {
       LocalCluster.Node node = cluster.node(1);
       node.bootstrap();
       node.awaitOpen();

@@ -12,7 +12,7 @@ public final class Signals {
 
   private static final int SIGHUP = 1;
   public static final int SIGINT = 2;
-  private static final int SIGTERM = 15;
+  public static final int SIGTERM = 15;
 
   private Signals() {}
 

@@ -105,7 +105,7 @@ final class LocalComponents {
           new Lessor(
               LeaseSettings.standard(timing.tickMillis(), timing.electionTicks()),
               view,
-              System.nanoTime());
+              config.machine().nanos());
     }
     memory.count(() -> lessor.size() * LeaseService.LEASE_BYTES);
   }

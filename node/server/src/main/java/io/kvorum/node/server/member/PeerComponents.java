@@ -83,6 +83,7 @@ final class PeerComponents {
     hashes = new StateHashes(local.raftStage, storage.views);
     comparison =
         new StateComparison(
+            config.machine(),
             local.raft,
             storage.views,
             local.backend,
@@ -98,6 +99,7 @@ final class PeerComponents {
             local.streams::endLeaderless);
     leases =
         new LeaseRequests(
+            config.machine(),
             local.self.value(),
             local.backend,
             local.backend.counters(),

@@ -78,7 +78,7 @@ final class PipelineComponents {
                 local.raftStage,
                 storage.views,
                 this::restore,
-                new LeaseObserver(local.lessor, local.backend.counters()),
+                new LeaseObserver(local.lessor, local.backend.counters(), config.machine()),
                 observers(api),
                 events,
                 local.backend.counters().applyCpuNanos),

@@ -29,13 +29,14 @@ final class DepartureTest {
   }
 
   private static List<Duration> endsOf(int count) {
+    var memory = new ClientMemory(Machine.ofProcess(), 1 << 20);
     var streams = new OpenStreams();
     var ends = new ArrayList<Duration>();
     long began = System.nanoTime();
     for (int i = 0; i < count; i++) {
       var _ =
           streams.registerResumable(
-              CallScope.withoutCancellation(new ClientMemory(Machine.ofProcess(), 1 << 20).own()),
+              CallScope.withoutCancellation(memory.own()),
               _ -> ends.add(Duration.ofNanos(System.nanoTime() - began)));
     }
     Departure.spread(streams);

@@ -9,8 +9,8 @@ import java.util.function.LongSupplier;
 /// sizes can share a JVM. Code that serves a client finds it at the client's connection.
 ///
 /// @param cpus how many it plans its threads for
-/// @param clock nanoseconds that never go back. Leases, tokens and the waits for memory follow it.
-///   A duration that is only measured uses the JVM's clock, and Raft counts ticks.
+/// @param clock nanoseconds that never go back. Leases, tokens, comparisons and waits for memory
+///   follow it. A duration that is only measured uses the JVM's clock, and Raft counts ticks.
 public record Machine(HeapBudget heap, int cpus, LongSupplier clock, Protections protections) {
 
   /// The heap, the CPUs and the clock of this JVM, with counters that begin at zero.

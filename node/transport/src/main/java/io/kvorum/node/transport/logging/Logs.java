@@ -38,7 +38,7 @@ public final class Logs {
   /// Gives a line the level `fatal`, which SLF4J lacks. Start scripts wait for it.
   public static final Marker FATAL = new BasicMarkerFactory().getMarker("FATAL");
 
-  private static final List<String> LIBRARIES = List.of("io.grpc", "io.netty");
+  static final List<String> LIBRARIES = List.of("io.grpc", "io.netty");
 
   /// These loggers warn with a stack trace about things that any client can repeat at will:
   /// disconnecting during a response, or sending an oversized or unknown-compressed message.

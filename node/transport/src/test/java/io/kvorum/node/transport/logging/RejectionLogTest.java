@@ -9,9 +9,11 @@ import ch.qos.logback.core.read.ListAppender;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
 /// Untrusted clients choose what is in these lines, and how often.
+@Isolated
 final class RejectionLogTest {
 
   private static final int MANY = 10_000;

@@ -16,10 +16,12 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
 /// Which failures on an event loop reach the handler that stops the program.
 @Timeout(120)
+@Isolated
 final class TaskFailuresTest {
   private final BlockingQueue<Throwable> reported = new LinkedBlockingQueue<>();
   private final EventLoopGroup loop =

@@ -20,10 +20,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
+@Isolated
 final class CallersTest {
   private final PrometheusRegistry registry = new PrometheusRegistry();
   private final Protections protections = new Protections();

@@ -62,6 +62,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -108,6 +109,7 @@ final class EndedCallsTest {
 
   /// This takes ten seconds, the shortest interval that gRPC allows.
   @Test
+  @Tag("slow") // gRPC sends its first ping after ten seconds of its own clock, whatever is set.
   void unansweredKeepAlive_doesNotCancel() throws Exception {
     open(Duration.ofMillis(100));
     try (Socket socket = rawCall("Put", new byte[0])) {

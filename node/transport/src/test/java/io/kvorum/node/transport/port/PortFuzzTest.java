@@ -53,9 +53,11 @@ import java.util.logging.Logger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /// The bytes of one connection to the client port: HTTP/1, WebSocket, HTTP/2 and gRPC. When it is
 /// closed, every call has ended and every buffer is released.
+@Isolated
 final class PortFuzzTest extends FuzzTarget {
 
   private static final int MAX_MESSAGE_BYTES = 1 << 20;

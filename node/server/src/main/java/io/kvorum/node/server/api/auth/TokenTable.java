@@ -94,6 +94,11 @@ public final class TokenTable implements StateObserver {
     this.lastSequence = firstSequence;
   }
 
+  /// The time on the clock by which its tokens expire.
+  public long nanos() {
+    return machine.nanos();
+  }
+
   long processedIndex() {
     return processedIndex;
   }

@@ -48,7 +48,7 @@ public final class LeaseDriver {
 
   /// Call it every [Lessor#TICK_NANOS].
   public void tick() {
-    long nowNanos = System.nanoTime();
+    long nowNanos = backend.memory().machine().nanos();
     if (rejectsClients.getAsBoolean()) {
       lessor.postpone(nowNanos);
     }

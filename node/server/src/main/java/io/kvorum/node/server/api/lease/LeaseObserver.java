@@ -6,21 +6,24 @@ import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.lease.Lessor;
 import io.kvorum.node.server.pipeline.StateObserver;
 import io.kvorum.node.server.status.MemberCounters;
+import io.kvorum.node.transport.limits.Machine;
 import java.util.concurrent.TimeUnit;
 
 /// Reports granted and revoked leases to the lessor, and counts them and the applied writes.
 public final class LeaseObserver implements StateObserver {
+  private final Machine machine;
   private final Lessor lessor;
   private final MemberCounters counters;
 
-  public LeaseObserver(Lessor lessor, MemberCounters counters) {
+  public LeaseObserver(Lessor lessor, MemberCounters counters, Machine machine) {
+    this.machine = machine;
     this.lessor = lessor;
     this.counters = counters;
   }
 
   @Override
   public void applied(AppliedBatch applied) {
-    lessor.applied(applied, System.nanoTime());
+    lessor.applied(applied, machine.nanos());
     counters.puts.add(applied.writes().puts());
     counters.putBytes.add(applied.writes().putBytes());
     counters.deletes.add(applied.writes().deletes());
@@ -41,6 +44,6 @@ public final class LeaseObserver implements StateObserver {
 
   @Override
   public void restored(ReadView view) {
-    lessor.restored(view, System.nanoTime());
+    lessor.restored(view, machine.nanos());
   }
 }

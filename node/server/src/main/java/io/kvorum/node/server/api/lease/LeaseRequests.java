@@ -14,6 +14,7 @@ import io.kvorum.node.server.pipeline.PendingCall;
 import io.kvorum.node.server.pipeline.Proposer;
 import io.kvorum.node.server.pipeline.RaftStage;
 import io.kvorum.node.server.status.MemberCounters;
+import io.kvorum.node.transport.limits.Machine;
 import io.kvorum.node.transport.rpc.ApiError;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -32,6 +33,7 @@ public final class LeaseRequests {
   /// The delay between attempts to reach a leader.
   private static final long RETRY_MILLIS = 50;
 
+  private final Machine machine;
   private final long memberId;
   private final Proposer proposer;
   private final MemberCounters counters;
@@ -44,6 +46,7 @@ public final class LeaseRequests {
   private volatile boolean isRenewing = true;
 
   public LeaseRequests(
+      Machine machine,
       long memberId,
       Proposer proposer,
       MemberCounters counters,
@@ -52,6 +55,7 @@ public final class LeaseRequests {
       LeaderCalls leaderCalls,
       LongSupplier leaderId,
       long timeoutMillis) {
+    this.machine = machine;
     this.memberId = memberId;
     this.proposer = proposer;
     this.counters = counters;
@@ -154,7 +158,7 @@ public final class LeaseRequests {
   }
 
   private long renewWithoutWaiting(long id) {
-    if (lessor.renewConfirmed(id, System.nanoTime()) instanceof Lessor.Renewed.Running running
+    if (lessor.renewConfirmed(id, machine.nanos()) instanceof Lessor.Renewed.Running running
         && !running.isCheckpointed()) {
       counters.leasesRenewed.increment();
       return running.ttlSeconds();
@@ -164,7 +168,7 @@ public final class LeaseRequests {
 
   /// Renews a lease on this member as the leader.
   public CompletableFuture<Long> renewAsLeader(long id) {
-    return settle(id, lessor.renew(id, System.nanoTime(), raftStage.nanosSinceTick()));
+    return settle(id, lessor.renew(id, machine.nanos(), raftStage.nanosSinceTick()));
   }
 
   private CompletableFuture<Long> settle(long id, Lessor.Renewed renewed) {
@@ -183,7 +187,7 @@ public final class LeaseRequests {
       case Lessor.Renewed.Unknown _ -> CompletableFuture.completedFuture(0L);
       case Lessor.Renewed.NotLeading _ -> notLeader();
       case Lessor.Renewed.Unsure _ ->
-          confirmed().thenCompose(_ -> settle(id, lessor.renewConfirmed(id, System.nanoTime())));
+          confirmed().thenCompose(_ -> settle(id, lessor.renewConfirmed(id, machine.nanos())));
     };
   }
 
@@ -215,14 +219,14 @@ public final class LeaseRequests {
     if (!lessor.isLeading()) {
       return notLeader();
     }
-    return lessor.left(id, System.nanoTime()).isEmpty()
+    return lessor.left(id, machine.nanos()).isEmpty()
         ? confirmed().thenApply(_ -> left(id))
         : CompletableFuture.completedFuture(left(id));
   }
 
   private TimeToLive left(long id) {
     return lessor
-        .left(id, System.nanoTime())
+        .left(id, machine.nanos())
         .map(left -> new TimeToLive(left.leftSeconds(), left.grantedSeconds()))
         .orElse(TimeToLive.NONE);
   }

@@ -17,6 +17,7 @@ import io.kvorum.node.server.pipeline.PendingCall;
 import io.kvorum.node.server.pipeline.Proposer;
 import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
+import io.kvorum.node.transport.limits.Machine;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
 import java.util.List;
@@ -50,6 +51,7 @@ public final class StateComparison {
 
   private static final long MIN_HASHED_BYTES_PER_SECOND = 5_000_000;
 
+  private final Machine machine;
   private final RaftStatus raft;
   private final LatestView views;
   private final Proposer proposer;
@@ -70,6 +72,7 @@ public final class StateComparison {
 
   /// @param onDifferent called when this member must stop
   public StateComparison(
+      Machine machine,
       RaftStatus raft,
       LatestView views,
       Proposer proposer,
@@ -78,6 +81,7 @@ public final class StateComparison {
       NodeConfig.Comparisons when,
       EventExecutor loop,
       Consumer<Throwable> onDifferent) {
+    this.machine = machine;
     this.raft = raft;
     this.views = views;
     this.proposer = proposer;
@@ -85,7 +89,7 @@ public final class StateComparison {
     this.hashes = hashes;
     this.peers = peers;
     this.when = when;
-    this.schedule = new ComparisonSchedule(when, System.nanoTime());
+    this.schedule = new ComparisonSchedule(when, machine.nanos());
     this.loop = loop;
     this.onDifferent = onDifferent;
   }
@@ -138,7 +142,7 @@ public final class StateComparison {
     if (isAlone(raft.cluster()) || !hasState() || !latest.isDone()) {
       return;
     }
-    long now = System.nanoTime();
+    long now = machine.nanos();
     long compacted = compactRevision();
     if (schedule.isDue(now, accused, compacted, views.stats().bytesInUse())) {
       BackgroundFailures.watch(compare());
@@ -160,7 +164,7 @@ public final class StateComparison {
             .exceptionally(_ -> new HashAgreement.Unknown())
             .thenApplyAsync(
                 agreement -> {
-                  schedule.partEnded(System.nanoTime(), agreement, compacted);
+                  schedule.partEnded(machine.nanos(), agreement, compacted);
                   return new HashAgreement.Unknown();
                 },
                 loop);
@@ -277,7 +281,7 @@ public final class StateComparison {
   }
 
   private HashAgreement concluded(HashAgreement agreement, long compacted) {
-    schedule.ended(System.nanoTime(), agreement, compacted);
+    schedule.ended(machine.nanos(), agreement, compacted);
     switch (agreement) {
       case HashAgreement.Agreed(SortedSet<MemberId> wrong) when wrong.contains(self) ->
           raiseCorruptAlarm(self, this::end);

@@ -48,7 +48,7 @@ public final class TokenPoll {
     if (member.value() == raft.memberId() || !views.accounts().enabled()) {
       return CompletableFuture.completedFuture(true);
     }
-    long askedNanos = System.nanoTime();
+    long askedNanos = table.nanos();
     return peers
         .tokenUses(member, cursors.getOrDefault(member, 0L))
         .thenCompose(page -> {

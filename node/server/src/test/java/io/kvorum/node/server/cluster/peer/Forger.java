@@ -32,9 +32,9 @@ public final class Forger {
           PeerHeaders.write(
               new PeerHeaders.Sender(
                   PeerHeaders.PROTOCOL,
-                  LocalCluster.CLUSTER_ID,
+                  to.clusterId(),
                   new MemberId(as),
-                  new MemberId(to.id),
+                  new MemberId(to.id()),
                   List.of(),
                   Lineage.NONE));
       var end = new End();

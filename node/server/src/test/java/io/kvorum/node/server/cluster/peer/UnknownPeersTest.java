@@ -57,7 +57,7 @@ final class UnknownPeersTest {
           NettyChannelBuilder.forAddress(url.getHost(), url.getPort()).usePlaintext().build();
       try {
         for (int i = 0; i < HELLOS; i++) {
-          assertThat(hello(channel, 100 + i, "http://" + address + ":" + PORT))
+          assertThat(hello(cluster.node(1), channel, 100 + i, "http://" + address + ":" + PORT))
               .isEqualTo("NOT_FOUND: error sender not found");
         }
         assertThat(dialled).hasValue(0);
@@ -67,13 +67,14 @@ final class UnknownPeersTest {
     }
   }
 
-  private static String hello(ManagedChannel channel, long from, String answerAt) {
+  private static String hello(
+      LocalCluster.Node to, ManagedChannel channel, long from, String answerAt) {
     var sender =
         new Sender(
             PeerHeaders.PROTOCOL,
-            LocalCluster.CLUSTER_ID,
+            to.clusterId(),
             new MemberId(from),
-            new MemberId(1),
+            new MemberId(to.id()),
             List.of(answerAt),
             Lineage.NONE);
     var named =
