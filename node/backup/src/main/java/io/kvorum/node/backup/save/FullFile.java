@@ -3,6 +3,7 @@ package io.kvorum.node.backup.save;
 import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.backup.ArchiveException.Reason;
 import io.kvorum.node.backup.catalog.BackupManifest;
+import io.kvorum.node.core.kv.model.NewerFormatException;
 import io.kvorum.node.etcdformat.BackupContents;
 import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.DamagedBackupException;
@@ -28,6 +29,8 @@ record FullFile(BackupManifest.Contents contents, Lineage.Relation lineage) {
       return read(BoltFile.open(file), earlier.map(manifest -> new Lineage(manifest.contents())));
     } catch (IOException e) {
       throw ArchiveException.of(path, e);
+    } catch (NewerFormatException e) {
+      throw new ArchiveException(Reason.INVALID_ARGUMENT, String.valueOf(e.getMessage()), e);
     } catch (DamagedBackupException | DamagedBoltException e) {
       throw new ArchiveException(
           Reason.DAMAGED,

@@ -15,6 +15,7 @@ import io.kvorum.node.client.keys.KeySpan;
 import io.kvorum.node.client.keys.RemoteStore;
 import io.kvorum.node.client.keys.Revert;
 import io.kvorum.node.client.keys.SortedKeys;
+import io.kvorum.node.core.kv.model.NewerFormatException;
 import io.kvorum.node.etcdformat.BackupContents;
 import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.BackupHash;
@@ -125,7 +126,7 @@ public final class DiffCommand {
                 .formatted(path, Math.max(1, history.compactRevision()), history.revision(), from));
       }
       compare(new BackupKeys(contents, prefix, from, MAX_FILE_PAGE_BYTES), from);
-    } catch (DamagedBackupException | DamagedBoltException e) {
+    } catch (DamagedBackupException | DamagedBoltException | NewerFormatException e) {
       throw ClientFailure.error(path + ": " + e.getMessage());
     }
   }

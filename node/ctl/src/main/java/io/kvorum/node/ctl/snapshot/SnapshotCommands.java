@@ -11,6 +11,7 @@ import io.kvorum.node.client.cluster.Client;
 import io.kvorum.node.client.cluster.ClientConfig;
 import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
+import io.kvorum.node.core.kv.model.NewerFormatException;
 import io.kvorum.node.etcdformat.BackupContents;
 import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.BackupHash;
@@ -136,7 +137,7 @@ public final class SnapshotCommands {
       invocation.print(inspection.of(BoltFile.open(file)));
     } catch (DamagedBackupException e) {
       throw ClientFailure.error(String.valueOf(e.getMessage()));
-    } catch (DamagedBoltException e) {
+    } catch (DamagedBoltException | NewerFormatException e) {
       throw ClientFailure.error(name + ": " + e.getMessage());
     }
   }
