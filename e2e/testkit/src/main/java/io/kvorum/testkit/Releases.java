@@ -43,11 +43,16 @@ public final class Releases {
     }
   }
 
-  /// The directory of each release.
+  /// The directory of each release, and of the earlier build whose data must still open.
   public static List<Path> kept() throws IOException {
     try (Stream<Path> entries = Files.list(ProjectRoot.find().resolve("e2e/releases"))) {
       return entries.filter(Files::isDirectory).sorted().toList();
     }
+  }
+
+  /// The directory of each release, which names its commit.
+  public static List<Path> published() throws IOException {
+    return kept().stream().filter(release -> Files.exists(release.resolve("commit"))).toList();
   }
 
   /// The directory for this version's test input. `./kvorum release` sets it with `-Drelease.keep`.

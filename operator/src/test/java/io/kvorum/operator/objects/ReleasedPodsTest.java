@@ -37,7 +37,7 @@ final class ReleasedPodsTest {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   @ParameterizedTest
-  @MethodSource("io.kvorum.testkit.Releases#kept")
+  @MethodSource("io.kvorum.testkit.Releases#published")
   void podsOfARelease_areNotRestarted(Path release) throws IOException {
     assertUpToDate(release);
   }

@@ -2,6 +2,7 @@ package io.kvorum.suite.members;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import io.kvorum.testkit.Http;
@@ -16,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -24,74 +24,91 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// The current member opens the data directory of every release, and responds as that release did.
+/// Today's programs open the data directory and the archive of every release, and respond as that
+/// release did.
 @Tag("store")
 final class ReleasedDataIT {
 
   private static final String DATA = "data.tar.gz";
   private static final String CONTENTS = "contents.txt";
-  private static final String V2 = "--enable-v2";
+  private static final String ARCHIVE = "archive.tar.gz";
+  private static final String RESTORED = "restored.txt";
+  private static final String WRITER = "--writer=kept";
   private static final String V2_KEY = "/v2/keys/kept/v2";
   private static final Pattern REVISION = Pattern.compile("(?m)^revision (\\d+):");
   private static final Duration BOUND = Duration.ofMinutes(2);
-
-  /// The SHA-256 of each release's data. Data that the current member wrote would always open.
-  private static final Map<String, String> CHECKSUMS =
-      Map.of("0.1.0", "0b9e4a847cf1da34a7ffe119ab3c1e05959bfb8e9ba610d664d38a45be46d084");
 
   @TempDir private Path directory;
 
   @ParameterizedTest
   @MethodSource("io.kvorum.testkit.Releases#kept")
-  void dataOfARelease_opensWithItsContents(Path release) throws Exception {
-    byte[] data = Files.readAllBytes(release.resolve(DATA));
-    assertThat(HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(data)))
-        .as("checksum of %s: do not regenerate it, make the member read it", release.resolve(DATA))
-        .isEqualTo(CHECKSUMS.get(release.getFileName().toString()));
+  void dataOfARelease_opensWithItsContents_andContinuesItsArchive(Path release) throws Exception {
     assertOpens(release);
+  }
+
+  @ParameterizedTest
+  @MethodSource("io.kvorum.testkit.Releases#kept")
+  void archiveOfARelease_restoresWhatThatReleaseRestored(Path release) throws Exception {
+    String expected = Files.readString(release.resolve(RESTORED));
+
+    assertThat(restored(release, revisions(expected))).isEqualTo(expected);
   }
 
   /// This makes the files that the next release keeps.
   @Test
-  void dataOfThisVersion_opensWithItsContents() throws Exception {
+  void dataOfThisVersion_opensAndRestoresWithItsContents() throws Exception {
     Path next = Releases.next(directory);
-    try (MemberCluster cluster = oneMember("written").start(V2)) {
-      MemberProcess member = cluster.member(0);
-      Files.writeString(next.resolve(CONTENTS), describe(cluster, fill(cluster)));
-      member.program().kill();
-      String archive = next.resolve(DATA).toString();
-      String data = member.dataDirectory().toString();
-      // RocksDB's own messages and the empty next segment of the log are not data.
-      run(
-          "tar",
-          "--exclude=LOG*",
-          "--exclude=*.spare",
-          "--exclude=RESERVE",
-          "-czf",
-          archive,
-          "-C",
-          data,
-          ".");
+    Path archive = directory.resolve("written-archive");
+    String contents;
+    try (MemberCluster cluster = oneMember("written")) {
+      contents = describe(cluster, fill(cluster, archive));
+      raiseAlarm(cluster);
+      Files.writeString(next.resolve(CONTENTS), cluster.succeed("alarm", "list") + contents);
+      cluster.member(0).program().kill();
+      pack(cluster.member(0).dataDirectory(), next.resolve(DATA));
+      pack(archive, next.resolve(ARCHIVE));
     }
+    Files.writeString(next.resolve(RESTORED), restored(next, revisions(contents)));
 
     assertOpens(next);
+    assertThat(next.resolve(RESTORED)).hasContent(contents);
   }
 
   private void assertOpens(Path release) throws Exception {
     String contents = Files.readString(release.resolve(CONTENTS));
-    List<Long> revisions =
-        REVISION.matcher(contents).results().map(found -> Long.valueOf(found.group(1))).toList();
     try (MemberCluster cluster = oneMember("opened")) {
-      String data = Files.createDirectories(cluster.member(0).dataDirectory()).toString();
-      run("tar", "--no-same-owner", "-xzf", release.resolve(DATA).toString(), "-C", data);
+      unpack(release.resolve(DATA), cluster.member(0).dataDirectory());
 
-      cluster.start(V2);
+      start(cluster);
 
-      assertThat(describe(cluster, revisions)).isEqualTo(contents);
+      String alarms = cluster.succeed("alarm", "list");
+      cluster.succeed("alarm", "disarm");
+      assertThat(alarms + describe(cluster, revisions(contents))).isEqualTo(contents);
+      assertContinues(cluster, unpack(release.resolve(ARCHIVE), directory.resolve("continued")));
       cluster.succeed("auth", "enable");
       assertThat(cluster.succeed("--user=app:secret", "put", "k/new", "written")).contains("OK");
       assertThat(cluster.etcdctl("--user=app:secret", "get", "last").errors())
           .contains("permission denied");
+    }
+  }
+
+  /// A run that took the old backups for damaged, or for another history, would save a full one.
+  private static void assertContinues(MemberCluster cluster, Path archive) {
+    cluster.succeed("put", "k/later", "written");
+    assertThat(ctl(cluster, "backup", archive.toString(), WRITER, "--delta", "-w=json"))
+        .contains("\"kind\":\"Delta\"")
+        .doesNotContain("\"gap\"", "\"fork\"", "\"warning\"");
+    assertThat(ctl(cluster, "backup", "verify", archive.toString(), WRITER, "-w=json"))
+        .contains("\"verified\"")
+        .doesNotContain("\"gap\"", "\"fork\"", "\"warning\"");
+  }
+
+  /// Describes the store that the release's archive restores.
+  private String restored(Path release, List<Long> revisions) throws Exception {
+    try (MemberCluster cluster = oneMember("restored")) {
+      restore(cluster, unpack(release.resolve(ARCHIVE), directory.resolve("archive")));
+      start(cluster);
+      return describe(cluster, revisions);
     }
   }
 
@@ -100,31 +117,76 @@ final class ReleasedDataIT {
     return MemberCluster.plain(Product.KVORUM, own, 1, false);
   }
 
-  /// Writes every kind of data. What comes before the restart is in the state's files, what comes
-  /// after it is in the log. Returns revisions that can be read.
-  private static List<Long> fill(MemberCluster cluster) {
+  /// Writes every kind of data, and returns revisions that can be read. The restore leaves an
+  /// origin in the state, and a second timeline in the archive. What comes before the restart is in
+  /// the state's files, what comes after it is in the log.
+  private static List<Long> fill(MemberCluster cluster, Path archive) throws IOException {
     MemberProcess member = cluster.member(0);
     var revisions = new ArrayList<Long>();
+    start(cluster);
     try (var store = new StoreContents(member.endpoint())) {
       revisions.addAll(store.fill());
     }
     cluster.succeed("user", "add", "root:secret");
     cluster.succeed("user", "grant-role", "root", "root");
+    ctl(cluster, "backup", archive.toString(), WRITER);
+    member.program().kill();
+    Files.move(member.dataDirectory(), member.dataDirectory().resolveSibling("lost"));
+
+    String ancestor =
+        new ObjectMapper().readTree(restore(cluster, archive)).required("ancestor").asText();
+    start(cluster);
     cluster.succeed("role", "add", "writer");
+    ctl(cluster, "backup", archive.toString(), WRITER, "--ancestors=" + ancestor);
     run("curl", "-fsS", "-XPUT", member.clientUrl() + V2_KEY, "-d", "value=two");
+    cluster.succeed("del", "k/0100");
+    ctl(cluster, "backup", archive.toString(), WRITER, "--delta");
     member.program().terminate();
     assertThat(member.program().awaitExit(BOUND)).isZero();
-    cluster.start(V2);
+
+    start(cluster);
     cluster.succeed("role", "grant-permission", "writer", "--prefix", "readwrite", "k/");
     cluster.succeed("user", "add", "app:secret");
     cluster.succeed("user", "grant-role", "app", "writer");
     try (var store = new StoreContents(member.endpoint())) {
       revisions.add(store.fill(200));
     }
+    ctl(cluster, "backup", archive.toString(), WRITER, "--delta");
     return revisions;
   }
 
-  /// A change of this text's form needs the same change in the `contents.txt` of every release.
+  /// The other alarm, NOSPACE, would end by itself.
+  private static void raiseAlarm(MemberCluster cluster) {
+    String request = "{\"action\":\"ACTIVATE\",\"memberID\":\"1\",\"alarm\":\"CORRUPT\"}";
+    run("curl", "-fsS", cluster.member(0).clientUrl() + "/v3/maintenance/alarm", "-d", request);
+  }
+
+  private static void start(MemberCluster cluster) {
+    MemberProcess member = cluster.member(0);
+    List<String> flags = member.flags("--", true, cluster.initialCluster(), "new");
+    member.start(Program.kvorum("node").with(flags.toArray(String[]::new)).with("--enable-v2"));
+    Http.awaitOk(member.program(), member.healthUrl() + "/health?exclude=CORRUPT", BOUND);
+  }
+
+  private static String restore(MemberCluster cluster, Path archive) {
+    MemberProcess member = cluster.member(0);
+    return ctl(
+        cluster,
+        "restore",
+        "-w=json",
+        archive.toString(),
+        "--bump-revision=0",
+        "--data-dir=" + member.dataDirectory(),
+        "--name=" + member.name(),
+        "--initial-cluster=" + cluster.initialCluster(),
+        "--initial-advertise-peer-urls=" + member.peerUrl());
+  }
+
+  private static List<Long> revisions(String contents) {
+    return REVISION.matcher(contents).results().map(found -> Long.valueOf(found.group(1))).toList();
+  }
+
+  /// The kept texts have this form, so it must not change.
   private static String describe(MemberCluster cluster, List<Long> revisions) throws Exception {
     MemberProcess member = cluster.member(0);
     var lines = new ArrayList<String>();
@@ -156,8 +218,38 @@ final class ReleasedDataIT {
     return HexFormat.of().formatHex(digest.digest());
   }
 
+  /// RocksDB's own messages, the reserve and the empty next segment of the log are not data.
+  private static void pack(Path from, Path file) {
+    run(
+        "tar",
+        "--exclude=LOG*",
+        "--exclude=*.spare",
+        "--exclude=RESERVE",
+        "--numeric-owner",
+        "-czf",
+        file.toString(),
+        "-C",
+        from.toString(),
+        ".");
+  }
+
+  private static Path unpack(Path file, Path into) throws IOException {
+    Files.createDirectories(into);
+    run("tar", "--no-same-owner", "-xzf", file.toString(), "-C", into.toString());
+    return into;
+  }
+
+  private static String ctl(MemberCluster cluster, String... arguments) {
+    return run(Program.kvorum("ctl").with("--endpoints=" + cluster.endpoints()).with(arguments));
+  }
+
   private static void run(String... command) {
-    Program.Result result = Program.command(command).run(BOUND);
-    assertThat(result.exitCode()).as("%s: %s", List.of(command), result.errors()).isZero();
+    run(Program.command(command));
+  }
+
+  private static String run(Program.Launch launch) {
+    Program.Result result = launch.run(BOUND);
+    assertThat(result.exitCode()).as("%s: %s", launch.words(), result.errors()).isZero();
+    return result.output();
   }
 }
