@@ -173,6 +173,7 @@ nav:
           - develop/architecture.md
           - develop/threads.md
           - develop/operator.md
+          - develop/stored-formats.md
           - develop/log-format.md
           - develop/snapshots.md
           - develop/watch-events.md
