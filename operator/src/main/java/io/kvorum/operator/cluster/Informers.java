@@ -21,6 +21,7 @@ import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreState;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.operator.kubernetes.Pages;
+import io.kvorum.operator.kubernetes.Trimming;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.users.UserReconciler;
@@ -31,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -57,6 +59,17 @@ public final class Informers implements ClusterCaches {
   private static final long NODES_PER_PAGE = 250;
 
   private final Map<Class<?>, WatchedSource<?, StoreCluster>> sources = new LinkedHashMap<>();
+
+  /// The API server's own copies of the objects that a watch has wrong. For about a second after a
+  /// CRD has changed, its watches still drop the fields that the old one lacked. They never send
+  /// that version again, and a write that only repeats it makes no other.
+  private final Map<Key, HasMetadata> corrections = new ConcurrentHashMap<>();
+
+  private record Key(Class<?> type, ResourceID id) {
+    Key(HasMetadata object) {
+      this(object.getClass(), ResourceID.fromResource(object));
+    }
+  }
 
   private final WakeUps wakeUps = new WakeUps();
   private final boolean watchesNodes;
@@ -195,6 +208,7 @@ public final class Informers implements ClusterCaches {
     primary.getMetadata().setNamespace(cluster.namespace());
     return source(type).getSecondaryResources(primary).stream()
         .flatMap(object -> source(type).watched(object).stream())
+        .map(this::corrected)
         .filter(object -> isOf(cluster, object))
         .toList();
   }
@@ -207,7 +221,19 @@ public final class Informers implements ClusterCaches {
 
   @Override
   public <T extends HasMetadata> Optional<T> get(Class<T> type, String namespace, String name) {
-    return source(type).get(new ResourceID(name, namespace));
+    return source(type).get(new ResourceID(name, namespace)).map(this::corrected);
+  }
+
+  @SuppressWarnings("unchecked") // The key has the class.
+  private <T extends HasMetadata> T corrected(T cached) {
+    HasMetadata correction =
+        corrections.computeIfPresent(
+            new Key(cached), (_, known) -> isSameVersion(known, cached) ? known : null);
+    return correction == null ? cached : (T) correction;
+  }
+
+  private static boolean isSameVersion(HasMetadata one, HasMetadata other) {
+    return one.getMetadata().getResourceVersion().equals(other.getMetadata().getResourceVersion());
   }
 
   @SuppressWarnings("unchecked") // `start` puts each source under its own type.
@@ -228,8 +254,15 @@ public final class Informers implements ClusterCaches {
 
   @SuppressWarnings("unchecked") // The source of an object's own class takes it.
   private <T extends HasMetadata> void remember(T object) {
+    WatchedSource<T, StoreCluster> source = source((Class<T>) object.getClass());
     // The SDK compares resource versions, so a late answer hides no later change.
-    source((Class<T>) object.getClass())
-        .handleRecentResourceCreate(ResourceID.fromResource(object), object);
+    source.handleRecentResourceCreate(ResourceID.fromResource(object), object);
+    if (object instanceof CustomResource<?, ?>) {
+      T kept = Trimming.trim(object);
+      source
+          .watched(object)
+          .filter(watched -> isSameVersion(watched, kept) && !watched.equals(kept))
+          .ifPresent(_ -> corrections.put(new Key(kept), kept));
+    }
   }
 }

@@ -327,12 +327,9 @@ public final class StepExecutor {
     }
     StoreMember seen = view.storeMembers().get(save.member());
     if (seen == null
-        || !there
-            .getMetadata()
-            .getResourceVersion()
-            .equals(seen.getMetadata().getResourceVersion())) {
-      return new StepOutcome.NotApplied(
-          "StoreMember " + save.member() + " changed in the meantime");
+        || !there.getMetadata().getResourceVersion().equals(seen.getMetadata().getResourceVersion())
+        || !there.getSpec().equals(seen.getSpec())) {
+      return stale(there, "StoreMember " + save.member() + " changed in the meantime");
     }
     if (!save.record().peerUrl().equals(save.before().peerUrl())) {
       recordScheme(namespace, save.member(), save.record());
@@ -349,9 +346,17 @@ public final class StepExecutor {
     if (there == null
         || !there.getMetadata().getUid().equals(seen.uid())
         || !OperationMapper.progress(there).equals(seen.progress())) {
-      return new StepOutcome.NotApplied("StoreOperation %s has changed".formatted(seen.name()));
+      return stale(there, "StoreOperation %s has changed".formatted(seen.name()));
     }
     return written(OperationMapper.write(client, there, save.progress(), now));
+  }
+
+  /// The cache gets the object, because after a change of its CRD the watch may never bring it.
+  private StepOutcome stale(@Nullable HasMetadata there, String why) {
+    if (there != null) {
+      recent.wrote(there);
+    }
+    return new StepOutcome.NotApplied(why);
   }
 
   private void recordScheme(String namespace, String name, StoreMemberRecord record) {

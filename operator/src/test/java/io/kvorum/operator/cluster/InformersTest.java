@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.utils.Serialization;
 import io.javaoperatorsdk.operator.Operator;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
 import io.javaoperatorsdk.operator.api.reconciler.EventSourceContext;
@@ -11,6 +12,7 @@ import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
 import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreMember;
 import io.kvorum.operator.CrudServer;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.objects.ClusterSettings;
@@ -59,6 +61,34 @@ final class InformersTest {
           .map(pod -> pod.getSpec().getNodeName())
           .contains("a");
     });
+  }
+
+  /// That happens just after the CRD has got the field.
+  @Test
+  void fieldThatTheWatchHasDropped_comesFromTheApiServersCopy_untilTheNextVersion() {
+    run(informers -> {
+      StoreMember watched = client.resource(member("serial: 1")).inNamespace("default").create();
+      Await.until("the watch has the member", BOUND, () -> !members(informers).isEmpty());
+      StoreMember stored = member("serial: 1, observed: {removalCause: ScaleDown}");
+      stored.setMetadata(watched.getMetadata());
+
+      informers.wrote(stored);
+
+      assertThat(members(informers)).containsExactly(stored);
+      assertThat(informers.get(StoreMember.class, "default", "demo-1")).contains(stored);
+      StoreMember next = client.resource(member("serial: 2")).inNamespace("default").update();
+      Await.until("the next version counts", BOUND, () -> members(informers).contains(next));
+    });
+  }
+
+  private static StoreMember member(String fields) {
+    return Serialization.unmarshal(
+        "metadata: {name: demo-1}\nspec: {clusterRef: {name: demo}, %s}".formatted(fields),
+        StoreMember.class);
+  }
+
+  private List<StoreMember> members(Informers informers) {
+    return informers.list(StoreMember.class, settings.naming());
   }
 
   private boolean hasNode(Informers informers) {
