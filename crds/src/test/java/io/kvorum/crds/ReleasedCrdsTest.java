@@ -1,0 +1,124 @@
+package io.kvorum.crds;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.kvorum.crds.CrdBreaks.Break;
+import io.kvorum.testkit.Changelog;
+import io.kvorum.testkit.ProjectRoot;
+import io.kvorum.testkit.Releases;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// Today's CRDs take every manifest that the last release took, with the same meaning. Kubernetes
+/// checks only the changed fields of an object that exists, so a stricter CRD would go unnoticed
+/// until a disaster makes somebody create the object again.
+final class ReleasedCrdsTest {
+  private static final String CRDS = "manifests/charts/kvorum/files/crds";
+  private static final KubernetesSerialization YAML = new KubernetesSerialization();
+
+  @Test
+  void everyBreak_isInTheChangelog() throws IOException {
+    Releases.Release release = Releases.last();
+    var breaks = new ArrayList<Break>();
+    try (Stream<Path> files = Files.list(release.directory().resolve(CRDS))) {
+      for (Path old : files.toList()) {
+        Path now = ProjectRoot.find().resolve(CRDS).resolve(old.getFileName());
+        breaks.addAll(
+            CrdBreaks.between(
+                read(old), Files.exists(now) ? read(now) : MissingNode.getInstance()));
+      }
+    }
+    // A new cluster gets the version of its operator.
+    String newVersion =
+        "StoreCluster spec.version changes default from \"%s\" to \"%s\""
+            .formatted(release.version(), Api.STORE_VERSION);
+    Changelog changelog = Changelog.since(release);
+
+    assertThat(breaks)
+        .filteredOn(each -> !each.what().equals(newVersion) && !changelog.names(each.name()))
+        .as(Changelog.ADVICE)
+        .isEmpty();
+  }
+
+  private static JsonNode read(Path file) throws IOException {
+    return YAML.unmarshal(Files.readString(file), JsonNode.class);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          spec.a   | properties: {a: {}}                      | properties: {b: {}}
+          spec[].a | items: {properties: {a: {}}}             | items: {}
+          spec[]   | additionalProperties: {}                 | additionalProperties: {maxLength: 9}
+          spec.a   | properties: {a: {}}                      | properties: {a: {}}, required: [a]
+          spec     | type: string                             | type: integer
+          spec     | enum: [A, B]                             | enum: [A, C]
+          spec     | type: string                             | type: string, enum: [A]
+          spec     | minimum: 1                               | minimum: 2
+          spec     | maxItems: 2                              | maxItems: 1
+          spec     | pattern: a+                              | pattern: a
+          spec     | type: string                             | type: string, format: duration
+          spec     | default: 1                               | default: 2
+          spec     | default: 1, type: integer                | type: integer
+          spec.a   | properties: {a: {}}                      | properties: {a: {default: 1}}
+          spec     | default: {a: 1}, properties: {a: {}}     | default: {}, properties: {a: {}}
+          spec     | x-kubernetes-validations: [{rule: a}]    | x-kubernetes-validations: [{rule: b}]
+          spec     | x-kubernetes-list-type: atomic           | x-kubernetes-list-type: set
+          spec     | x-kubernetes-preserve-unknown-fields: true | description: closed
+          """)
+  void narrowerSchema_isABreak(String name, String old, String now) {
+    assertThat(breaks(old, now)).extracting(Break::name).containsExactly(name);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          description: old                      | description: new
+          properties: {a: {}}, required: [a]    | properties: {a: {}, b: {required: [c]}}
+          default: {}, properties: {}           | default: {a: 1}, properties: {a: {default: 1}}, required: [a]
+          enum: [A]                             | enum: [B, A]
+          minimum: 2, maximum: 3, pattern: a    | minimum: 1
+          x-kubernetes-validations: [{rule: a}, {rule: b}] | x-kubernetes-validations: [{rule: a, message: m}]
+          """)
+  void widerSchema_isNone(String old, String now) {
+    assertThat(breaks(old, now)).isEmpty();
+  }
+
+  @Test
+  void kindThatIsGone_isABreak() {
+    assertThat(CrdBreaks.between(crd("type: object"), MissingNode.getInstance()))
+        .extracting(Break::name)
+        .containsOnly("StoreUser");
+  }
+
+  private static List<Break> breaks(String old, String now) {
+    return CrdBreaks.between(crd(old), crd(now));
+  }
+
+  private static JsonNode crd(String spec) {
+    return YAML.unmarshal(
+        """
+        spec:
+          names: {kind: StoreUser}
+          scope: Namespaced
+          versions:
+          - {name: v1, served: true, schema: {openAPIV3Schema: {properties: {spec: {%s}}}}}
+        """
+            .formatted(spec),
+        JsonNode.class);
+  }
+}
