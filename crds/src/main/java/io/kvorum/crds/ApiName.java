@@ -13,7 +13,7 @@ public interface ApiName {
   default String text() {
     var text = new StringBuilder();
     for (String word : name().split("_", -1)) {
-      boolean isAcronym = Set.of("ID", "IP", "TLS", "URL").contains(word);
+      boolean isAcronym = Set.of("CRD", "ID", "IP", "TLS", "URL").contains(word);
       text.append(isAcronym ? word : word.charAt(0) + word.substring(1).toLowerCase(Locale.ROOT));
     }
     return text.toString();

@@ -44,6 +44,7 @@ public enum Reason implements ApiName {
   RECOVERY_BLOCKED,
   NO_PROGRESS,
   RECONCILE_ERROR,
+  OUTDATED_CRD,
 
   // One member.
   STARTING,

@@ -9,6 +9,7 @@ import io.javaoperatorsdk.operator.api.config.ConfigurationServiceOverrider;
 import io.javaoperatorsdk.operator.api.config.LeaderElectionConfigurationBuilder;
 import io.kvorum.node.net.limits.CpuLimit;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import org.slf4j.Logger;
@@ -90,6 +91,20 @@ public final class LeaderElection {
     } catch (KubernetesClientException e) {
       LOG.warn("could not release the Lease, so it will expire: {}", e.getMessage());
     }
+  }
+
+  /// Whether a replica holds the Lease, by this machine's clock.
+  boolean hasLeader() {
+    if (!options.electLeader()) {
+      return false;
+    }
+    var leases = client.leases().inNamespace(options.leaseNamespace());
+    return Optional.ofNullable(leases.withName(LEASE).get())
+        .map(Lease::getSpec)
+        .filter(lease -> lease.getHolderIdentity() != null && lease.getRenewTime() != null)
+        .map(lease -> lease.getRenewTime().toInstant().plusSeconds(lease.getLeaseDurationSeconds()))
+        .filter(Instant.now()::isBefore)
+        .isPresent();
   }
 
   /// The UID of the Lease, which outlives the operator; empty without leader election or a Lease.

@@ -23,6 +23,7 @@ import io.kvorum.operator.cluster.OperationReconciler;
 import io.kvorum.operator.cluster.status.OperatorMetrics;
 import io.kvorum.operator.kubernetes.EventRecorder;
 import io.kvorum.operator.kubernetes.InformerClient;
+import io.kvorum.operator.kubernetes.InstalledCrds;
 import io.kvorum.operator.kubernetes.KubernetesClients;
 import io.kvorum.operator.kubernetes.OpenShift;
 import io.kvorum.operator.kubernetes.Pages;
@@ -76,7 +77,10 @@ public final class Main {
       }
     } catch (ParameterException e) {
       fail(2, e.getMessage() + "; --help lists the flags");
-    } catch (StartupChecks.Missing | IOException | KubernetesClientException e) {
+    } catch (StartupChecks.Missing
+        | IOException
+        | InterruptedException
+        | KubernetesClientException e) {
       fail(1, "cannot start: " + e.getMessage());
     } catch (OperatorException e) {
       LOG.error("the operator cannot start: {}", e.getMessage(), e);
@@ -89,7 +93,8 @@ public final class Main {
     System.exit(exitCode);
   }
 
-  private static void run(OperatorOptions options) throws IOException, StartupChecks.Missing {
+  private static void run(OperatorOptions options)
+      throws IOException, InterruptedException, StartupChecks.Missing {
     org.slf4j.bridge.SLF4JBridgeHandler.removeHandlersForRootLogger();
     org.slf4j.bridge.SLF4JBridgeHandler.install();
     Timers.every(
@@ -98,9 +103,10 @@ public final class Main {
         1,
         TimeUnit.SECONDS,
         HeapGrowth.ofProcess(() -> 0)::poll);
+    KubernetesClient unguarded = client();
     var guard =
         new WriteGuard(
-            client(),
+            unguarded,
             options.electLeader() ? LeaderElection.LEASE_DURATION : null,
             System::nanoTime);
     KubernetesClient client = guard.client();
@@ -128,17 +134,23 @@ public final class Main {
         new BackupClusters(client, policy, revisions, leadership::leaseUid),
         options,
         metrics);
+    InstalledCrds crds = reconciler.crds();
     var started = new AtomicBoolean();
     var health =
         new HealthServer(
             options,
             () ->
                 !started.get()
-                    || (Watches.areAlive(operator)
+                    || // No restart brings back the watch of a kind that was deleted.
+                    ((crds.gaps().lackAKind() || Watches.areAlive(operator))
                         && !reconciler.hangs()
                         && !prerequisites.mayWatchMore()),
             started::get);
     health.serve(metrics);
+    new MissingCrds(unguarded, options, leadership).await(crds);
+    crds.follow(
+        Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().name("crds").daemon().factory()));
     operator.start();
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(operator, leadership), "stop"));
     started.set(true);

@@ -1,7 +1,5 @@
 package io.kvorum.operator;
 
-import io.fabric8.kubernetes.api.model.APIResource;
-import io.fabric8.kubernetes.api.model.APIResourceList;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.authorization.v1.ResourceAttributes;
@@ -11,7 +9,6 @@ import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.coordination.v1.Lease;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.kvorum.crds.Api;
 import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.operator.cluster.Informers;
@@ -27,8 +24,8 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Checks that the Kubernetes API is reachable, the CRDs are installed, and the operator may watch,
-/// hold the Lease and write a status. Other missing permissions are reported in a cluster's status.
+/// Checks that the Kubernetes API is reachable, and the operator may watch, hold the Lease and
+/// write a status. Other missing permissions are reported in a cluster's status.
 public final class StartupChecks {
 
   /// A prerequisite is missing. The one-line message names it and says what to do.
@@ -71,7 +68,6 @@ public final class StartupChecks {
 
   /// Checks that the types can be watched, and that the status of the first can be written.
   private void checkWatching(List<Class<? extends HasMetadata>> types) throws Missing {
-    checkDefinitions(types);
     for (String namespace : namespaces()) {
       try {
         checkPermissions(namespace, toWatch(types));
@@ -112,26 +108,6 @@ public final class StartupChecks {
       cause = cause.getCause();
     }
     return "is unreachable (" + cause + ")";
-  }
-
-  private void checkDefinitions(List<Class<? extends HasMetadata>> types) throws Missing {
-    APIResourceList group = client.getApiResources(Api.GROUP + "/" + Api.VERSION);
-    List<String> served =
-        group == null
-            ? List.of()
-            : group.getResources().stream().map(APIResource::getName).toList();
-    String missing =
-        types.stream()
-            .filter(type -> Api.GROUP.equals(HasMetadata.getGroup(type)))
-            .filter(type -> !served.contains(HasMetadata.getPlural(type)))
-            .map(HasMetadata::getFullResourceName)
-            .collect(Collectors.joining(", "));
-    if (!missing.isEmpty()) {
-      throw new Missing(
-          ("these CRDs are not installed: %s; install the chart with crds.enabled=true,"
-                  + " or run kubectl apply -k manifests")
-              .formatted(missing));
-    }
   }
 
   private static List<ResourceAttributes> toWatch(List<Class<? extends HasMetadata>> types) {

@@ -73,6 +73,7 @@ final class LayersTest {
           "UserSecret",
           "UserStatuses",
           "EventRecorder",
+          "MissingCrds",
           "LeaderElection",
           // They write for the classes above.
           "CheckedHttpClient",
@@ -81,12 +82,13 @@ final class LayersTest {
           "Jobs",
           "SavedStatus",
           "StoreStates",
-          // Their calls change nothing: dry runs, access reviews, and a read of the standby's
-          // record.
+          // Their calls change nothing: dry runs, access reviews, and reads of the standby's
+          // record and of the CRDs' schemas.
           "PodDryRun",
           "CtlJob",
           "StartupChecks",
           "MemberCalls",
+          "InstalledCrds",
           // They run in Jobs.
           "Catalog",
           "Pruner",

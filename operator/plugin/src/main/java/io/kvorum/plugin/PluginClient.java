@@ -19,6 +19,7 @@ import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.operator.kubernetes.ApiRejection;
+import io.kvorum.operator.kubernetes.CrdGaps;
 import io.kvorum.operator.kubernetes.KubernetesClients;
 import io.kvorum.operator.kubernetes.OperatorVersion;
 import io.kvorum.operator.objects.Labels;
@@ -171,16 +172,8 @@ final class PluginClient implements AutoCloseable {
     return referring(StoreOperation.class, cluster, each -> each.getSpec().clusterRef());
   }
 
-  /// The operations, or none if the caller may not read them.
   List<StoreOperation> visibleOperations(StoreCluster cluster) {
-    try {
-      return operations(cluster);
-    } catch (KubernetesClientException e) {
-      if (e.getCode() == HttpURLConnection.HTTP_FORBIDDEN) {
-        return List.of();
-      }
-      throw e;
-    }
+    return visible(() -> operations(cluster));
   }
 
   List<StoreBackupSchedule> schedules(StoreCluster cluster) {
@@ -280,7 +273,8 @@ final class PluginClient implements AutoCloseable {
           answer.getStatus() == null
                   || answer.getStatus().getDetails() == null
                   || answer.getStatus().getDetails().getName() == null
-              ? server + " is missing one of Kvorum's CRDs; install or upgrade the operator"
+              ? "%s is missing the CRD %s; install the operator, or %s"
+                  .formatted(server, answer.getFullResourceName(), CrdGaps.ADVICE)
               : ApiRejection.message(answer);
       default -> ApiRejection.message(answer);
     };

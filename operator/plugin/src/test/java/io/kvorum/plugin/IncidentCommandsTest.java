@@ -107,7 +107,7 @@ final class IncidentCommandsTest {
     server
         .expect()
         .post()
-        .withPath(OURS + "storeoperations")
+        .withPath(OURS + "storeoperations?fieldValidation=Strict")
         .andReply(
             201,
             request -> {

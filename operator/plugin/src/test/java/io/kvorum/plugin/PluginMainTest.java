@@ -153,7 +153,7 @@ final class PluginMainTest {
     server
         .expect()
         .post()
-        .withPath(OURS + "storebackups")
+        .withPath(OURS + "storebackups?fieldValidation=Strict")
         .andReply(
             201,
             request -> {
@@ -184,7 +184,7 @@ final class PluginMainTest {
           status other             | 1 | there is no StoreCluster other in namespace team; found: demo
           status -n closed         | 1 | no entry
           status -n expired        | 1 | rejected your credentials
-          status -n bare           | 1 | is missing one of Kvorum's CRDs
+          status -n bare           | 1 | is missing the CRD storeclusters.kvorum.io; install the operator, or run kubectl apply
           status --context typo    | 1 | the kubeconfig has no context typo
           status --context away    | 1 | cannot reach the Kubernetes API at http://127.0.0.1:1
           status -o wide           | 2 | see kubectl kvorum status --help
@@ -228,7 +228,12 @@ final class PluginMainTest {
         {"apiVersion": "kvorum.io/v1beta1", "kind": "StoreOperation", "metadata": {"name": "op", "namespace": "team"},
          "status": {"phase": "Failed", "conditions": [{"type": "Ready", "reason": "Paused", "message": "it is paused"}]}}
         """;
-    server.expect().post().withPath(OURS + "storeoperations").andReturn(201, operation).always();
+    server
+        .expect()
+        .post()
+        .withPath(OURS + "storeoperations?fieldValidation=Strict")
+        .andReturn(201, operation)
+        .always();
     answer(OURS + "storeoperations/op", 200, operation);
 
     assertThat(run("replace demo-1"))
@@ -246,7 +251,7 @@ final class PluginMainTest {
     server
         .expect()
         .post()
-        .withPath(OURS + "storeoperations")
+        .withPath(OURS + "storeoperations?fieldValidation=Strict")
         .andReturn(201, "{\"metadata\": {\"name\": \"op\"}}")
         .once();
     run("recover --survivor demo-1 --confirm-cluster-id a1 --bump-revision 0 --wait=false");
@@ -259,7 +264,12 @@ final class PluginMainTest {
   @Test
   void resume_keepsTheOtherSuspensions() throws InterruptedException {
     answer(TWO, 200, two(5, "two-1, two-2", 1));
-    server.expect().patch().withPath(TWO).andReturn(200, two(6, "two-2", 1)).once();
+    server
+        .expect()
+        .patch()
+        .withPath(TWO + "?fieldValidation=Strict")
+        .andReturn(200, two(6, "two-2", 1))
+        .once();
     assertThat(run("resume two-1").code()).isZero();
     assertThat(server.getLastRequest().getUtf8Body().replace('"', '\''))
         .isEqualTo("{'metadata':{'resourceVersion':'5'},'spec':{'suspendedMembers':['two-2']}}");
@@ -275,7 +285,12 @@ final class PluginMainTest {
       meetConflict(two(version, "two-1", 1));
     }
     answer(TWO, 200, two(5, "two-1,two-3", 1));
-    server.expect().patch().withPath(TWO).andReturn(200, two(6, suspended, 1)).once();
+    server
+        .expect()
+        .patch()
+        .withPath(TWO + "?fieldValidation=Strict")
+        .andReturn(200, two(6, suspended, 1))
+        .once();
 
     assertThat(run(line).err()).isEmpty();
     assertThat(server.getLastRequest().getUtf8Body().replace('"', '\''))
@@ -296,7 +311,12 @@ final class PluginMainTest {
   @Test
   void resume_givesUp_ifTheClusterNeverStopsChanging() {
     answer(TWO, 200, two(1, "two-1", 1));
-    server.expect().patch().withPath(TWO).andReturn(409, status(409, "modified")).always();
+    server
+        .expect()
+        .patch()
+        .withPath(TWO + "?fieldValidation=Strict")
+        .andReturn(409, status(409, "modified"))
+        .always();
 
     Result result = run("resume two-1");
 
@@ -306,7 +326,12 @@ final class PluginMainTest {
 
   private void meetConflict(String cluster) {
     server.expect().get().withPath(TWO).andReturn(200, cluster).once();
-    server.expect().patch().withPath(TWO).andReturn(409, status(409, "modified")).once();
+    server
+        .expect()
+        .patch()
+        .withPath(TWO + "?fieldValidation=Strict")
+        .andReturn(409, status(409, "modified"))
+        .once();
   }
 
   private static String two(int version, String suspended, int failuresTolerated) {

@@ -22,6 +22,7 @@ import io.kvorum.operator.cluster.status.OperatorMetrics;
 import io.kvorum.operator.kubernetes.ApiOutage;
 import io.kvorum.operator.kubernetes.EditedOrStatusLost;
 import io.kvorum.operator.kubernetes.EventRecorder;
+import io.kvorum.operator.kubernetes.InstalledCrds;
 import io.kvorum.operator.kubernetes.KubernetesClients;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.operator.store.AdminClient;
@@ -113,6 +114,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
             new ManagedCluster.Shared(
                 client,
                 caches,
+                new InstalledCrds(client),
                 new UserReconciler(client),
                 config.podPolicy(),
                 stores,
@@ -137,6 +139,11 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   /// The reconciler of these clusters' StoreUsers.
   public UserReconciler users() {
     return shared.users();
+  }
+
+  /// What the passes know of the CRDs. The caller keeps it up to date.
+  public InstalledCrds crds() {
+    return shared.crds();
   }
 
   @Override

@@ -14,7 +14,9 @@ import io.kvorum.operator.cluster.status.ClusterStats;
 import io.kvorum.operator.cluster.status.OperatorMetrics;
 import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.cluster.status.StepResult;
+import io.kvorum.operator.kubernetes.CrdGaps;
 import io.kvorum.operator.kubernetes.EventRecorder;
+import io.kvorum.operator.kubernetes.InstalledCrds;
 import io.kvorum.operator.kubernetes.StoreStates;
 import io.kvorum.operator.members.MemberCalls;
 import io.kvorum.operator.members.PodMapper;
@@ -85,6 +87,7 @@ final class ManagedCluster implements AutoCloseable {
   record Shared(
       KubernetesClient client,
       ClusterCaches informers,
+      InstalledCrds crds,
       UserReconciler users,
       PodPolicy policy,
       Supplier<AdminClient> stores,
@@ -108,6 +111,7 @@ final class ManagedCluster implements AutoCloseable {
   private ClusterSettings settings;
 
   private StoreClusterSpec spec;
+  private CrdGaps gaps = CrdGaps.NONE;
   private @Nullable String logged;
   private boolean isTimeCritical;
 
@@ -262,6 +266,7 @@ final class ManagedCluster implements AutoCloseable {
 
   private ClusterView observe(StoreCluster cluster) {
     followSpec(cluster);
+    followCrds();
     // This includes the Pods of a previous cluster with the same name, which may be adopted.
     CertificateState found =
         certificates.observe(
@@ -281,8 +286,24 @@ final class ManagedCluster implements AutoCloseable {
     boolean isUrgent =
         StandbyRules.urgent(new Situation(settings.desired(), view.observed()))
             .anyMatch(step::equals);
+    Optional<StepOutcome> held =
+        step instanceof Step.RemoveMember || step.deletedCopy().isPresent()
+            ? gaps.objectionToDeletions().map(StepOutcome.Rejected::new)
+            : Optional.empty();
     return rejections.attempt(
-        step, isUrgent, () -> executor.perform(settings, view, step), shared.clock());
+        step,
+        isUrgent,
+        () -> held.orElseGet(() -> executor.perform(settings, view, step)),
+        shared.clock());
+  }
+
+  /// Other CRDs may take what Kubernetes rejected, so everything is tried again.
+  private void followCrds() {
+    CrdGaps now = shared.crds().gaps();
+    if (!now.equals(gaps)) {
+      gaps = now;
+      rejections.clear();
+    }
   }
 
   /// An edit may be the fix for what Kubernetes rejected, so everything is tried again.
@@ -337,8 +358,9 @@ final class ManagedCluster implements AutoCloseable {
   static boolean report(
       Shared shared,
       StoreCluster cluster,
-      StoreClusterStatus status,
+      StoreClusterStatus built,
       Predicate<StoreClusterStatus> save) {
+    StoreClusterStatus status = shared.crds().gaps().reportIn(built);
     if (status.equals(cluster.getStatus())) {
       return true;
     }

@@ -28,12 +28,12 @@ public final class KubernetesClients {
   ///
   /// @throws KubernetesClientException if a certificate or the key cannot be read
   public static KubernetesClient of(Config config) {
-    return create(config, new HttpClientFactory());
+    return create(config, new HttpClientFactory(new StrictWrites()));
   }
 
   /// As [#of], but a denial by a [StartingApiServer] is a transient error.
   public static KubernetesClient forOperator(Config config) {
-    return create(config, new HttpClientFactory(new StartingApiServer()));
+    return create(config, new HttpClientFactory(new StrictWrites(), new StartingApiServer()));
   }
 
   private static KubernetesClient create(Config config, HttpClientFactory http) {

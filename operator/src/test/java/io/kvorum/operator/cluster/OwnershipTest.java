@@ -12,6 +12,7 @@ import io.kvorum.crds.StoreMember;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.cluster.status.OperatorMetrics;
 import io.kvorum.operator.kubernetes.EventRecorder;
+import io.kvorum.operator.kubernetes.InstalledCrds;
 import io.kvorum.operator.members.MemberMapper;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.StepOutcome;
@@ -61,6 +62,7 @@ final class OwnershipTest {
         new ManagedCluster.Shared(
             client,
             new Informers(false),
+            new InstalledCrds(client),
             new UserReconciler(client),
             PodPolicy.DEFAULT,
             () -> new AdminClient(new SeenRevisions(), () -> {}),

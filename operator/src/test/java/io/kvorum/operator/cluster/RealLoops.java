@@ -25,6 +25,7 @@ import io.kvorum.operator.backup.BackupReconciler;
 import io.kvorum.operator.backup.ScheduleReconciler;
 import io.kvorum.operator.cluster.status.OperatorMetrics;
 import io.kvorum.operator.kubernetes.EventRecorder;
+import io.kvorum.operator.kubernetes.InstalledCrds;
 import io.kvorum.operator.kubernetes.KubernetesClients;
 import io.kvorum.operator.kubernetes.WriteGuard;
 import io.kvorum.operator.objects.Labels;
@@ -66,6 +67,9 @@ final class RealLoops implements AutoCloseable {
   private final InstantSource clock = () -> now;
   final InMemoryApi api = new InMemoryApi(clock);
 
+  /// It has no gaps until a test refreshes it.
+  final InstalledCrds crds = new InstalledCrds(CheckedHttpClient.wrap(UNCONNECTED, api));
+
   /// Whether the scheduler finds a node for a new Pod.
   boolean hasNodes = true;
 
@@ -100,6 +104,7 @@ final class RealLoops implements AutoCloseable {
                 new ManagedCluster.Shared(
                     client,
                     api,
+                    crds,
                     users,
                     PodPolicy.DEFAULT,
                     () -> {

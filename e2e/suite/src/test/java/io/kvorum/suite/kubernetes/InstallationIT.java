@@ -33,8 +33,6 @@ final class InstallationIT {
   void helm_keepsTheDataThroughAnUninstall_andKustomizeAndTheExamplesAreTaken(
       @TempDir Path directory) throws IOException {
     try (var kubernetes = LocalKubernetes.start(directory.resolve("state"), "--no-operator")) {
-      assertCannotStart(
-          kubernetes.kubeconfig(), "these CRDs are not installed: storeclusters.kvorum.io, ");
       installWithLeastPrivilege(kubernetes);
       reinstall(kubernetes);
       applyTwice(kubernetes);

@@ -64,6 +64,7 @@ public final class StatusBuilder {
   /// The warnings that get an Event. The others come and go with ordinary changes.
   private static final Set<Reason> LASTING_WARNINGS =
       Set.of(
+          Reason.OUTDATED_CRD,
           Reason.RESTORED_WITH_WARNING,
           Reason.AUDIT_LOG_ENDS,
           Reason.AWAITING_APPLICATIONS,
