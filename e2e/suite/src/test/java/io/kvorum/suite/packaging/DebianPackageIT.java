@@ -2,10 +2,16 @@ package io.kvorum.suite.packaging;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.suite.members.DebianPackage;
+import io.kvorum.suite.members.MemberCluster;
+import io.kvorum.suite.members.MemberProcess;
+import io.kvorum.suite.members.Product;
+import io.kvorum.testkit.Checkout;
 import io.kvorum.testkit.Http;
-import io.kvorum.testkit.Loopback;
 import io.kvorum.testkit.Program;
 import io.kvorum.testkit.ProjectRoot;
+import io.kvorum.testkit.Releases;
+import io.kvorum.testkit.Releases.Release;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -20,29 +26,19 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the Debian package in a separate root directory: it installs, the member runs as its own
-/// user, an upgrade keeps data and configuration, and a purge asks before it deletes data.
+/// user, an upgrade from the last release and the way back keep data and configuration, and a purge
+/// asks before it deletes data.
 @Timeout(600)
 @Tag("packaging")
 final class DebianPackageIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
   private static final Path ROOT = ProjectRoot.find();
-  private static final String NEXT = "9.9.9";
 
   @TempDir private Path tempDir;
 
   private static Path built() throws IOException {
-    Path target = ROOT.resolve("packaging/deb/target");
-    if (Files.isDirectory(target)) {
-      try (Stream<Path> files = Files.list(target)) {
-        Path found =
-            files.filter(file -> file.toString().endsWith(".deb")).findFirst().orElse(null);
-        if (found != null) {
-          return found;
-        }
-      }
-    }
-    throw new IllegalStateException("no package in " + target + ": ./kvorum test makes one first");
+    return DebianPackage.file(Checkout.today());
   }
 
   private static Program.Result run(String... command) {
@@ -90,10 +86,29 @@ final class DebianPackageIT {
   }
 
   @Test
-  void packageIsInstalled_upgraded_removed_andPurged() throws IOException {
-    if (!printed("id", "-u").strip().equals("0")) {
-      Program.skipTest("only root installs packages");
+  void packageOverTheLastRelease_andTheWayBack_keepConfigurationAndData() throws IOException {
+    Path root = emptyRoot();
+    Path configuration = root.resolve(DebianPackage.CONFIGURATION);
+    Release old = Releases.last();
+    dpkg(root, "-i", DebianPackage.file(old).toString());
+    MemberProcess member = configure(root);
+    String edited = Files.readString(configuration);
+    serves(root, member, "first");
+
+    String kept = "first";
+    for (Release release : List.of(Checkout.today(), old)) {
+      dpkg(root, "--force-confold", "-i", DebianPackage.file(release).toString());
+
+      assertThat(printed("dpkg-query", "--admindir=" + admin(root), "-W", "kvorum"))
+          .isEqualTo("kvorum\t" + release.version() + "\n");
+      assertThat(configuration).hasContent(edited);
+      assertThat(serves(root, member, release.version())).containsExactly("OK", "key", kept);
+      kept = release.version();
     }
+  }
+
+  @Test
+  void packageIsInstalled_removed_andPurged() throws IOException {
     Path root = emptyRoot();
     Path stock =
         Files.writeString(
@@ -102,17 +117,9 @@ final class DebianPackageIT {
     answersToTheNamesOfEtcd(root);
     Path data = root.resolve("var/lib/kvorum");
     assertThat(printed("stat", "-c", "%a", data.toString()).strip()).isEqualTo("700");
-    serves(root);
+    assertThat(serves(root, configure(root), "value")).containsExactly("OK");
 
-    Path configuration = root.resolve("etc/kvorum/kvorum.conf");
-    Files.writeString(configuration, "ETCD_NAME=mine\n");
-    String before = printed("find", data.toString());
-    dpkg(root, "--force-confold", "-i", next().toString());
-    assertThat(printed("dpkg-query", "--admindir=" + admin(root), "-W", "kvorum")).contains(NEXT);
-    assertThat(Files.readString(configuration)).isEqualTo("ETCD_NAME=mine\n");
-    assertThat(printed("find", data.toString())).isEqualTo(before);
-    serves(root);
-
+    Path configuration = root.resolve(DebianPackage.CONFIGURATION);
     dpkg(root, "-r", "kvorum");
     assertThat(root.resolve("usr/bin/kvorum")).doesNotExist();
     assertThat(root.resolve("usr/bin").toFile().list()).containsExactly("etcdctl");
@@ -156,6 +163,9 @@ final class DebianPackageIT {
 
   /// What dpkg needs to take a directory for a machine.
   private Path emptyRoot() throws IOException {
+    if (!printed("id", "-u").strip().equals("0")) {
+      Program.skipTest("only root installs packages");
+    }
     Files.setPosixFilePermissions(tempDir, PosixFilePermissions.fromString("rwxr-xr-x"));
     Path root = Files.createDirectories(tempDir.resolve("root"));
     for (String directory : List.of("etc", "var/lib/dpkg/info", "var/lib/dpkg/updates")) {
@@ -190,52 +200,45 @@ final class DebianPackageIT {
     return printed(words(root, arguments));
   }
 
-  /// The same package as the next version.
-  private Path next() throws IOException {
-    Path unpacked = tempDir.resolve("unpacked");
-    Path next = tempDir.resolve("next.deb");
-    printed("dpkg-deb", "-R", built().toString(), unpacked.toString());
-    Path control = unpacked.resolve("DEBIAN/control");
-    Files.writeString(
-        control, Files.readString(control).replaceFirst("(?m)^Version: .*", "Version: " + NEXT));
-    printed("dpkg-deb", "-Znone", "-b", unpacked.toString(), next.toString());
-    return next;
+  /// Edits the configuration file for a member that is alone.
+  private MemberProcess configure(Path root) throws IOException {
+    MemberProcess member = MemberCluster.plain(Product.KVORUM, tempDir, 1, false).member(0);
+    DebianPackage.configure(
+        root, DebianPackage.settings(member, member.name() + "=" + member.peerUrl()));
+    return member;
   }
 
   /// The installed member runs as the package's user, as the unit has it, and the installed client
-  /// reaches it.
-  private static void serves(Path root) throws IOException {
+  /// overwrites a key there. Returns what the client prints, with the key's former value.
+  private static List<String> serves(Path root, MemberProcess configured, String value)
+      throws IOException {
     String[] user =
         Files.readAllLines(root.resolve("etc/passwd")).stream()
             .filter(line -> line.startsWith("kvorum:"))
             .findFirst()
             .orElseThrow()
             .split(":", -1);
-    String address = Loopback.next(2379, 2380);
-    String client = "http://" + address + ":2379";
-    String peer = "http://" + address + ":2380";
+    String client = configured.clientUrl();
     String program = root.resolve("usr/bin/kvorum").toString();
     Path data = root.resolve("var/lib/kvorum/default.etcd");
     try (Program member =
-        Program.command("setpriv", "--reuid=" + user[2], "--regid=" + user[3], "--clear-groups")
-            .with(program, "node", "--data-dir=" + data, "--initial-cluster=default=" + peer)
-            .with("--initial-advertise-peer-urls=" + peer, "--listen-peer-urls=" + peer)
-            .with("--advertise-client-urls=" + client, "--listen-client-urls=" + client)
-            .environment("JAVA_HOME", System.getProperty("java.home"))
-            .in(root.resolve("usr"))
+        new DebianPackage(root)
+            .service(root)
+            .under("setpriv", "--reuid=" + user[2], "--regid=" + user[3], "--clear-groups")
             .start()) {
       Http.awaitOk(member, client + "/health", BOUND);
       assertThat(printed("stat", "-c", "%u", data.resolve("member").toString()).strip())
           .isEqualTo(user[2]);
       assertThat(printed("ps", "-o", "uid=", "-p", "" + member.pid()).strip()).isEqualTo(user[2]);
       Program.Result put =
-          Program.command(program, "ctl", "--endpoints=" + client, "put", "key", "value")
+          Program.command(program, "ctl", "--endpoints=" + client, "put", "key", value, "--prev-kv")
               .withLongTimeouts()
               .environment("JAVA_HOME", System.getProperty("java.home"))
               .run(BOUND);
-      assertThat(put.output()).as(put.errors()).isEqualTo("OK\n");
+      assertThat(put.exitCode()).as(put.errors()).isZero();
       member.terminate();
       assertThat(member.awaitExit(BOUND)).isZero();
+      return put.output().lines().toList();
     }
   }
 }
