@@ -91,7 +91,8 @@ final class PackagedCluster implements AutoCloseable {
   MemberProcess add(String name, Version version) throws IOException {
     MemberProcess member = cluster.newMember(name);
     // A member rejects the change until it has been connected to all others for a while.
-    retry(voters(member).with("member", "add", name, "--learner", "--peer-urls=" + member.peerUrl()));
+    retry(
+        voters(member).with("member", "add", name, "--learner", "--peer-urls=" + member.peerUrl()));
     install(member, version);
     configure(member, "ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
     start(member, version);

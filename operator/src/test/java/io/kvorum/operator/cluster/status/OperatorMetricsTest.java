@@ -8,10 +8,10 @@ import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
+import io.kvorum.testkit.MetricShape;
 import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
@@ -148,15 +148,13 @@ final class OperatorMetricsTest {
   }
 
   @Test
-  void everyMetric_isInTheDocs() throws IOException {
+  void metrics_areThoseOfTheManual() throws IOException {
     reconcile(GROWING, WAIT, NOTHING);
-    String docs = Files.readString(ProjectRoot.find().resolve("docs/run/metrics.md"));
+    Map<String, MetricShape> manual = MetricShape.inManual(ProjectRoot.find());
+    manual.keySet().removeIf(name -> !name.matches("kvorum_(cluster|certificate|operator)_.*"));
+    // Only a running controller times its reconciliations.
+    manual.remove("kvorum_operator_reconcile_duration_seconds");
 
-    assertThat(page())
-        .filteredOn(line -> line.startsWith("# TYPE "))
-        .isNotEmpty()
-        .map(line -> line.split(" ", -1))
-        .allSatisfy(
-            words -> assertThat(docs).contains("| `%s` | %s |".formatted(words[2], words[3])));
+    assertThat(MetricShape.inScrape(String.join("\n", page()))).isEqualTo(manual);
   }
 }
