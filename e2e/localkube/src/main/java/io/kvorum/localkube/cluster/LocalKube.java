@@ -64,7 +64,7 @@ public final class LocalKube implements AutoCloseable {
             api,
             credentials.tls(),
             new Kubelet.Machine(
-                new ImageCatalogue(launcher),
+                new ImageCatalogue(launcher, directory.server("tags")),
                 addresses,
                 processes,
                 directory.root(),

@@ -1,5 +1,6 @@
 package io.kvorum.localkube.kubelet;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -41,25 +42,29 @@ public final class ImageCatalogue {
     MOUNT
   }
 
-  private final Path launcher;
+  private final Path ownLauncher;
+  private final Path tags;
 
-  /// `launcher` starts this project's programs.
-  public ImageCatalogue(Path launcher) {
-    this.launcher = launcher;
+  /// @param ownLauncher starts this project's programs
+  /// @param tags a directory of links to other built checkouts, each named after an image tag
+  public ImageCatalogue(Path ownLauncher, Path tags) {
+    this.ownLauncher = ownLauncher;
+    this.tags = tags;
   }
 
-  /// The program for an image, or empty if the image is not supported. Tags are ignored, except
-  /// that 9.9.9 stands for a version that no registry has.
+  /// The program for an image, or empty if the image is not supported. The tag 9.9.9 stands for a
+  /// version that no registry has.
   public Optional<Image> find(String image) {
     if (image.endsWith(":9.9.9")) {
       return Optional.empty();
     }
-    String name = image.replaceFirst("@.*$", "").replaceFirst(":[^/:]*$", "");
-    String last = name.substring(name.lastIndexOf('/') + 1);
+    String[] nameAndTag = image.replaceFirst("@.*$", "").replaceFirst("^.*/", "").split(":", 2);
+    Path launcher = launcherOf(nameAndTag.length == 2 ? nameAndTag[1] : "latest");
     List<String> ctl = List.of(launcher.toString(), "ctl");
-    return switch (last) {
+    return switch (nameAndTag[0]) {
       case "store" ->
           ours(
+              launcher,
               "node",
               Map.of(
                   "ctl",
@@ -71,14 +76,21 @@ public final class ImageCatalogue {
                   "etcdutl",
                   List.of(launcher.toString(), "ctl", "etcdutl")));
       case "operator" ->
-          ours("operator", Map.of("console", List.of(launcher.toString(), "console")));
+          ours(launcher, "operator", Map.of("console", List.of(launcher.toString(), "console")));
       case "etcd" -> Optional.of(new Image(List.of("etcd"), NamedHosts.MOUNT));
       case "busybox", "debian", "alpine" -> Optional.of(new Image(List.of("sh"), NamedHosts.MOUNT));
       default -> Optional.empty();
     };
   }
 
-  private Optional<Image> ours(String program, Map<String, List<String>> commands) {
+  /// A broken link counts too: its Pods must fail, rather than run other programs unnoticed.
+  private Path launcherOf(String tag) {
+    Path link = tags.resolve(tag);
+    return Files.isSymbolicLink(link) ? link.resolve("kvorum") : ownLauncher;
+  }
+
+  private static Optional<Image> ours(
+      Path launcher, String program, Map<String, List<String>> commands) {
     return Optional.of(
         new Image(List.of(launcher.toString(), program), NamedHosts.JVM_FLAG, commands));
   }
