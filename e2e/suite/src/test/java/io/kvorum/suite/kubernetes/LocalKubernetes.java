@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.suite.charts.KubernetesTools;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Program;
+import io.kvorum.testkit.Releases.Release;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -92,6 +93,12 @@ class LocalKubernetes extends Kubernetes {
   /// The directory of the bucket `backups`.
   Path bucket() {
     return stateDirectory.resolve("buckets/backups");
+  }
+
+  /// Makes the images that have a release's version as their tag run that release's programs.
+  void addImagesOf(Release release) throws IOException {
+    Path tags = Files.createDirectories(stateDirectory.resolve("server/tags"));
+    Files.createSymbolicLink(tags.resolve(release.version()), release.directory());
   }
 
   /// The API server's log of the requests of Pods.

@@ -15,12 +15,19 @@ import java.util.stream.Collectors;
 /// Writes one new key after another, and remembers which were acknowledged and the longest pause.
 final class SteadyWriter implements AutoCloseable {
   final List<String> acknowledged = new CopyOnWriteArrayList<>();
+  private final String prefix;
   private final UserClient client;
   private final Thread thread;
   private volatile boolean stopped;
   private volatile long longestPauseNanos;
 
   SteadyWriter(Map<String, String> secret, String address) throws IOException {
+    this(secret, address, "/steady");
+  }
+
+  /// Writes the keys `PREFIX/0`, `PREFIX/1` and so on.
+  SteadyWriter(Map<String, String> secret, String address, String prefix) throws IOException {
+    this.prefix = prefix;
     client = new UserClient(secret, address);
     thread = Thread.ofPlatform().start(this::write);
   }
@@ -28,9 +35,9 @@ final class SteadyWriter implements AutoCloseable {
   private void write() {
     long last = System.nanoTime();
     for (int i = 0; !stopped; i++) {
-      String answer = client.put("/steady/" + i, "v");
+      String answer = client.put(prefix + "/" + i, "v");
       if (answer.equals("OK")) {
-        acknowledged.add("/steady/" + i);
+        acknowledged.add(prefix + "/" + i);
         longestPauseNanos = Math.max(longestPauseNanos, System.nanoTime() - last);
         last = System.nanoTime();
       }
@@ -49,13 +56,18 @@ final class SteadyWriter implements AutoCloseable {
 
   /// The keys that the store has now.
   List<String> stored() {
+    return stored(client);
+  }
+
+  /// The keys that another client finds now.
+  List<String> stored(UserClient reader) {
     return List.of(
-        client
+        reader
             .call(
                 KVGrpc.getRangeMethod(),
                 RangeRequest.newBuilder()
-                    .setKey(ByteString.copyFromUtf8("/steady/"))
-                    .setRangeEnd(ByteString.copyFromUtf8("/steady0"))
+                    .setKey(ByteString.copyFromUtf8(prefix + "/"))
+                    .setRangeEnd(ByteString.copyFromUtf8(prefix + "0"))
                     .build(),
                 found ->
                     found.getKvsList().stream()
