@@ -43,7 +43,7 @@ updates:
       site: {update-types: [minor, patch]}
 
   - package-ecosystem: pip
-    directory: /e2e/python
+    directories: [/e2e/python, /e2e/checks]
     schedule: {interval: weekly}
     cooldown: {default-days: 7}
     commit-message: {prefix: e2e}
