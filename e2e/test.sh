@@ -2,31 +2,40 @@
 
 # shellcheck source=e2e/tools.sh
 . "$root/e2e/tools.sh"
+# shellcheck source=e2e/modules.sh
+. "$root/e2e/modules.sh"
+# shellcheck source=e2e/checks/lint.sh
+. "$root/e2e/checks/lint.sh"
 
 shopt -s extglob
 tags='unit store tools kubernetes packaging fuzz'
 
 test_usage() {
   cat <<'TEXT'
-Usage: ./kvorum test [--integration [TAG] | --soak [TAG]] [--newest-kubernetes | --kubernetes [FLAGS]] [CLASS ...] [-- MAVEN ARGUMENTS]
+Usage: ./kvorum test [--integration [TAG] | --slice N | --all [TAG] | --soak [TAG]] [--newest-kubernetes | --kubernetes [FLAGS]]
+                     [CLASS ... | MODULE ... | --changed[=REVISION]] [-- MAVEN ARGUMENTS]
 
 Builds, and runs the unit tests, a few seeds of each simulation, and two smoke tests with real programs.
 With KVORUM_SEEDS=all in the environment it runs all seeds, as the gate does.
-With class names it runs only those, for example `./kvorum test LogCrashTest` or `./kvorum test 'JetcdIT#every*'`.
 
-  --integration [TAG]  run the rest of the gate, or one tag of it
-  --soak [TAG]         the same with the nightly tests, fresh seeds and more data; this takes hours
-  --prepare            only download and build the programs that these two need
+  CLASS                only these classes, such as LogCrashTest or 'JetcdIT#every*'
+  MODULE               only the tests in these directories, such as operator, node/server or node; no smoke tests
+  --changed[=REVISION] the same for the modules that differ from main, or from that revision, and those that depend on them
+
+  --integration [TAG]  run the rest of the gate, or one tag of it: the main job's tests, and this commit's slice of the others
+  --slice N            run only that slice of e2e/slices.txt, or with `always` only the main job's tests
+  --all [TAG]          run the unit tests and all slices; without a tag or a module this takes hours
+  --soak [TAG]         the same with fresh seeds, more data, and the tests that are too long for a slice
+  --prepare            only download and build the programs that these need
   --newest-kubernetes  run the local Kubernetes from the newer release of e2e/go/controlplane; its first build takes many minutes
 
 Tags:
-  unit        the slow unit tests; with --soak, all unit tests
+  unit        the slow unit tests; with --all and --soak, all unit tests
   store       members, proxies and stock clients, compared with etcd
   tools       ctl, the console and the benchmarks
   kubernetes  the operator on a local Kubernetes
   packaging   the Debian package, the images and a release
   fuzz        with --soak: ten minutes of fuzzing for each input format
-  nightly     the long variants, which the gate leaves out
 
 Programs that the tests need, such as kube-apiserver, are downloaded into ~/.cache/kvorum. etcd is built into target/tools.
 If one cannot be had, its tests are skipped and named at the end; with CI=true they fail instead.
@@ -79,7 +88,7 @@ choose_classes() {
   for name in "${names[@]}"; do
     found=$(find "$root" \( -name target -o -path "$root/.*" \) -prune -o -path '*/src/test/java/*' -name "${name%%#*}.java" \
       -printf '%P\n' | sed 's,/src/test/.*,,' | sort -u | paste -sd,)
-    [ -n "$found" ] || fail "test class ${name%%#*} not found; give a simple class name, or --integration TAG"
+    [ -n "$found" ] || fail "test class ${name%%#*} not found; give a simple class name, a module's directory, or --integration TAG"
     # Maven ignores a method that it does not find.
     method=${name#*#} method=${method%%[*+]*}
     [[ $name != *#* ]] || grep -rqF --include="${name%%#*}.java" " $method" "$root/${found%%,*}/src/test" || fail "no test matches $name"
@@ -92,20 +101,51 @@ choose_classes() {
   arguments+=(-pl "${modules[*]}" -am "-Dtest=${unit[*]:-None}" "-Dit.test=${integration[*]:-None}")
 }
 
-# Selects the tests of the flag $1, which is --integration or --soak, with the tag $2 or with any.
+# Selects the tests of the modules in `modules`. Maven only builds the modules that they need.
+choose_modules() {
+  local packages IFS=,
+  packages=$(cd "$root" && find "${modules[@]/%//src/test/java}" \( -name '*Test.java' -o -name '*IT.java' \) -printf '%P\n' 2>/dev/null \
+    | sed -E 's,[^/]*(Test|IT)\.java$,*\1,' | sort -u) || :
+  [ -n "$packages" ] || { printf 'kvorum: there is no test to run\n'; exit; }
+  printf 'kvorum: testing %s\n' "${modules[*]}"
+  arguments+=(-pl "${modules[*]}" -am)
+  arguments+=("-Dtest=$(grep 'Test$' <<<"$packages"$'\nNoTest' | paste -sd,)" "-Dit.test=$(grep 'IT$' <<<"$packages"$'\nNoIT' | paste -sd,)")
+  [ $progress != module ] || goal=package
+}
+
+# Selects the tests of the flag $1, which is --integration, --slice, --all or --soak, with the tag $2 or with any.
 choose_tier() {
-  # The gate has run the other unit tests already. A nightly one may have no other tag.
+  # The gate has run the other unit tests already.
   local unit_tests=slow
-  [ "$1" != --soak ] || unit_tests='!(source | smoke | store | tools | kubernetes | packaging | fuzz)'
-  [[ " $tags nightly  " == *" $2 "* ]] || fail "unknown tag $2; the tags are: $tags nightly"
+  [ $progress = module ] || fail 'give only one of --integration, --slice, --all and --soak'
+  [[ $1 != @(--all|--soak) ]] || unit_tests='!(source | smoke | store | tools | kubernetes | packaging | fuzz)'
+  [[ " $tags  " == *" $2 "* ]] || fail "unknown tag $2; the tags are: $tags"
   [ "$2" = unit ] || [ "$2" = fuzz ] || needs_tools=yes
-  [[ "$1 $2" != @(--soak ?(packaging)|* nightly) ]] || debian_tools+=("$arm64_emulator")
+  [[ $1 != @(--all|--soak) || $2 != ?(packaging) ]] || debian_tools+=("$arm64_emulator")
   groups=${2:-${tags// / | }} groups=${groups/unit/$unit_tests} progress=class
-  if [ "$1" = --soak ]; then
-    arguments+=(-Deffort=soak)
-  elif [ "$2" != nightly ]; then
-    groups="($groups) & !nightly"
-  fi
+  if [ "$1" = --soak ]; then arguments+=(-Deffort=soak); else groups="($groups) & !nightly"; fi
+}
+
+# Selects these slices of e2e/slices.txt.
+choose_slices() {
+  local slice IFS=,
+  for slice; do
+    grep -qF "[$slice]" <(grep '^\[' "$root/e2e/slices.txt") || fail "e2e/slices.txt has no slice '$slice'; give always, or 1 to $(count_slices)"
+    ! sed -n "/^\[$slice]/,/^\[/p" "$root/e2e/slices.txt" | grep -x Arm64ImagesIT >/dev/null || debian_tools+=("$arm64_emulator")
+  done
+  printf 'kvorum: testing the slices %s of e2e/slices.txt\n' "$*"
+  arguments+=("-Dslices=$*")
+}
+
+count_slices() {
+  grep -c '^\[[0-9]' "$root/e2e/slices.txt"
+}
+
+# Each commit has the slice after that of its parent, so amending a commit does not get rid of a slice that fails.
+slice_of_commit() {
+  [ "$(git -C "$root" rev-parse --is-shallow-repository 2>/dev/null)" = false ] \
+    || fail "the slice depends on Git's history, which is missing here; run git fetch --unshallow, or give --slice"
+  echo $(($(git -C "$root" rev-list --count --first-parent HEAD) % $(count_slices) + 1))
 }
 
 # Filters Maven's log, whose lines begin with their thread. It prints the errors, and a line for each $1: for each `class` or
@@ -144,7 +184,7 @@ report() {
   printf '  %3d:%02d  %-30s %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$1" "$counts"
 }
 
-# Prints the totals, and the classes with failed or skipped tests, from the reports that are newer than the file $1.
+# Prints the slowest classes, those with failed or skipped tests, and the totals, from the reports that are newer than the file $1.
 # Fails if a test has failed, or none has run.
 summarize() {
   find "$root" -path '*/target/*-reports/TEST-*.xml' -newer "$1" -exec grep -hm1 '<testsuite ' {} + | awk -v seconds=$SECONDS '
@@ -155,8 +195,15 @@ summarize() {
       passed += value("tests") - bad - left; failed += bad; skipped += left
       if (bad) failing = failing " " class
       if (left) skipping = skipping " " class
+      time = value("time"); gsub(",", "", time); times[class] += time
     }
     END {
+      if (NR > 1) {
+        print "kvorum: the slowest classes"; fflush()
+        slowest = "sort -rn | sed 10q"
+        for (class in times) printf "  %6.1f s  %s\n", times[class], class | slowest
+        close(slowest)
+      }
       if (skipped) print "kvorum: NOT TESTED: a program or a right is missing for tests in" skipping
       if (failed) print "kvorum: to repeat what failed: ./kvorum test" failing
       printf "kvorum: %d classes in %d:%02d min\n%d passed, %d failed, %d skipped\n", NR, seconds / 60, seconds % 60, passed, failed, skipped
@@ -183,6 +230,7 @@ run_checks() {
   case $* in
     '')
       printf 'kvorum: checking the source\n'
+      lint_files 9>&- || fail 'a linter or a type checker has failed; see above'
       # It makes the jars too. The next build would compile again what was compiled against directories of classes.
       run_maven build package -Djdeb.skip -Dgroups=source '-Dtest=io/kvorum/checks/*Test'
       ;;
@@ -193,13 +241,18 @@ run_checks() {
 
 run_tests() {
   local -A place=()
-  local real='' newest='' needs_tools='' goal=verify groups='none() | smoke' progress=module names=() arguments=() own=()
+  local real='' newest='' needs_tools='' goal=verify groups='none() | smoke' progress=module names=() modules=() arguments=() own=()
+  local changed='' found
   while [ $# -gt 0 ]; do
     case $1 in
       -h | --help) test_usage; return ;;
-      --integration | --soak)
-        if [[ ${2:-} == [[:lower:]]* ]]; then choose_tier "$1" "$2"; shift; else choose_tier "$1" ''; fi
+      --integration | --all | --soak)
+        [ "$1" != --integration ] || { found=$(slice_of_commit) && choose_slices always "$found"; } || exit
+        if [[ ${2:-} == [[:lower:]]* && ! -d $root/$2 ]]; then choose_tier "$1" "$2"; shift; else choose_tier "$1" ''; fi
         ;;
+      --slice) choose_tier "$1" ''; choose_slices "${2:-}"; shift ;;
+      --changed) changed=$(git -C "$root" rev-parse --verify --quiet --abbrev-ref origin/main) || changed=main ;;
+      --changed=?*) changed=${1#*=} ;;
       --prepare) get_all_tools; return ;;
       --kubernetes) real=yes ;;
       --newest-kubernetes) newest=yes ;;
@@ -210,19 +263,31 @@ run_tests() {
         ;;
       --) own=("${@:2}"); break ;;
       -*) fail "unknown flag $1; Maven's arguments go after --. See ./kvorum test --help" ;;
-      *) names+=("$1") ;;
+      [[:upper:]]*) names+=("$1") ;;
+      *)
+        found=$(modules_in "$1") || fail "$1 is neither a class nor a module; the modules are: $(all_modules | paste -sd' ')"
+        mapfile -t -O ${#modules[@]} modules <<<"$found"
+        ;;
     esac
     shift
   done
   [ -n "$real" ] || [ ${#place[@]} = 0 ] || fail "these flags require --kubernetes:$(printf ' --%s' "${!place[@]}")"
   [ -z "$real" ] || [ -z "$newest" ] || fail '--newest-kubernetes is a local Kubernetes, so it cannot be used with --kubernetes'
+  [[ ${#names[@]} = 0 && -z $real || ${#modules[@]} = 0 && -z $changed ]] || fail 'modules and --changed cannot be used with classes or --kubernetes'
+  if [ -n "$changed" ]; then
+    found=$(touched_modules "$changed") || fail "cannot compare this checkout with $changed"
+    [ -n "$found" ] || [ ${#modules[@]} -gt 0 ] || { printf 'kvorum: no test depends on what differs from %s\n' "$changed"; return; }
+    [ -z "$found" ] || mapfile -t -O ${#modules[@]} modules <<<"$found"
+  fi
   [ -z "$real" ] || choose_kubernetes
   [ -z "$newest" ] || choose_newest_kubernetes
   find_jdk
   lock_builds
   [ ${#names[@]} = 0 ] || choose_classes
+  [ ${#modules[@]} = 0 ] || choose_modules
   # The smoke tests need no Debian package, and no other module has to search its classes for their tag.
-  [ $progress != module ] || arguments+=(-Djdeb.skip '-Dit.test=*SmokeIT')
+  [ $progress != module ] || arguments+=(-Djdeb.skip)
+  [ $progress != module ] || [ ${#modules[@]} -gt 0 ] || arguments+=('-Dit.test=*SmokeIT')
   [[ $progress != module || ${KVORUM_SEEDS:-} == all ]] || arguments+=(-Dseeds=few)
   [ -z "$needs_tools" ] || get_all_tools
   printf 'kvorum: building and testing (the first run downloads dependencies)\n'

@@ -42,6 +42,8 @@ jobs:
     timeout-minutes: ${{ matrix.minutes }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        # The last release is built from the history, and the number of commits chooses the slice.
+        with: {fetch-depth: 0}
       - run: .ci/prepare-container
       - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
         with: {distribution: temurin, java-version: "25", cache: maven}

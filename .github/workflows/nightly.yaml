@@ -1,4 +1,4 @@
-# Every test, with the long variants, fresh seeds and more data. A failure prints the seed that replays it.
+# Every test, also those that are too long for a slice of the gate, with fresh seeds and more data. A failure prints the seed that replays it.
 name: nightly
 on:
   schedule:
@@ -19,8 +19,8 @@ jobs:
           # Each class gets the number of CPUs that it does not have in the gate: eight instead of two, or two instead of eight.
           - {name: store, arguments: --soak store, minutes: 360}
           - {name: tools, arguments: --soak tools, minutes: 90}
-          - {name: kubernetes, arguments: "--soak kubernetes -- '-Dit.test=*IT,!YearIT,!PlatformDayIT,!GuidesIT'", minutes: 360}
-          - {name: guides, arguments: --soak GuidesIT, minutes: 120}
+          - {name: kubernetes, arguments: "--soak kubernetes -- '-Dit.test=*IT,!YearIT,!PlatformDayIT,!PlatformStepsIT,!GuidesIT'", minutes: 360}
+          - {name: guides, arguments: "--soak 'GuidesIT#all*+migration'", minutes: 120}
           - {name: year, arguments: --soak YearIT, minutes: 210}
           - {name: platform, arguments: --soak PlatformDayIT, minutes: 150}
           - {name: newest Kubernetes, arguments: --soak --newest-kubernetes PlatformDayIT OperatorSmokeIT ApiIT, minutes: 180}
@@ -39,6 +39,8 @@ jobs:
     timeout-minutes: ${{ matrix.minutes }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        # The last release is built from the history.
+        with: {fetch-depth: 0}
       - run: .ci/prepare-container
       - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
         with: {distribution: temurin, java-version: "25", cache: maven}

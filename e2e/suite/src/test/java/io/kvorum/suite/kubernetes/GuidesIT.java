@@ -45,6 +45,22 @@ final class GuidesIT {
   @TempDir private Path directory;
 
   @Test
+  void firstThird() throws IOException {
+    follow(third(0));
+  }
+
+  @Test
+  void secondThird() throws IOException {
+    follow(third(1));
+  }
+
+  @Test
+  void lastThird() throws IOException {
+    follow(third(2));
+  }
+
+  @Test
+  @Tag("nightly")
   void allGuides_inTheManualsOrder() throws IOException {
     follow(guides());
   }
@@ -59,7 +75,6 @@ final class GuidesIT {
   }
 
   @Test
-  @Tag("nightly")
   void migration() throws IOException {
     try (var kubernetes = LocalKubernetes.start(directory.resolve("state"), "--no-sample");
         var reader = new GuideReader(kubernetes, directory)) {
@@ -69,6 +84,12 @@ final class GuidesIT {
       }
       reader.assertAllOutputWasShown();
     }
+  }
+
+  /// All guides together are too long for a slice of the gate.
+  private static List<String> third(int index) throws IOException {
+    List<String> all = guides();
+    return all.subList(all.size() * index / 3, all.size() * (index + 1) / 3);
   }
 
   /// The other pages with commands, as the manual's navigation orders them.

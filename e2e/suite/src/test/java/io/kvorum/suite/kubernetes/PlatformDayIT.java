@@ -26,7 +26,13 @@ final class PlatformDayIT {
             .orElse(PlatformDay.WHOLE_DAY);
     List<String> storageClasses =
         listed("suite.platform.volumes").orElse(List.of("local", ZonalDisks.STORAGE_CLASS));
-    Path results = ProjectRoot.find().resolve("target/platform-day");
+    live(steps, storageClasses, directory, "platform-day");
+  }
+
+  /// Keeps the journal in the directory `name` of `target`.
+  static void live(List<Step> steps, List<String> storageClasses, Path directory, String name)
+      throws Exception {
+    Path results = ProjectRoot.find().resolve("target").resolve(name);
     var journal = new Journal(results);
     try (var kubernetes =
             LocalKubernetes.start(directory.resolve("state"), "--no-operator", "--nodes=1");
