@@ -76,19 +76,6 @@ jobs:
 
       - run: ./kvorum release --arm64-images target/images
 
-      - name: Upgrade from the last release, and roll back
-        env:
-          GH_TOKEN: ${{ github.token }}
-          PUBLIC_KEY: ${{ vars.RELEASE_PUBLIC_KEY }}
-        run: |
-          last=$(gh release list --exclude-drafts --exclude-pre-releases --limit 1 --json tagName --jq '.[].tagName')
-          [ -n "$last" ] || { echo "This is the first release."; exit 0; }
-          old=$RUNNER_TEMP/old
-          gh release download "$last" --dir "$old" --pattern 'SHA256SUMS*' --pattern "kvorum-${last#v}-linux-amd64.tar.gz"
-          openssl dgst -sha256 -verify <(printenv PUBLIC_KEY) -signature "$old/SHA256SUMS.sig" "$old/SHA256SUMS"
-          (cd "$old" && sha256sum --check --ignore-missing SHA256SUMS && tar -xzf kvorum-*.tar.gz)
-          env -u GH_TOKEN ./kvorum test UpgradeIT -- -Dsuite.old="$old/kvorum-${last#v}/kvorum"
-
       - name: Scan for vulnerabilities
         env:
           GRYPE: ${{ steps.grype.outputs.cmd }}

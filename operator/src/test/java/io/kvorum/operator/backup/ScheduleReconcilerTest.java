@@ -16,12 +16,14 @@ import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreState;
 import io.kvorum.operator.Demo;
+import io.kvorum.testkit.MetricShape;
 import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -103,13 +105,9 @@ final class ScheduleReconcilerTest {
             "kvorum_backup_failures_total{"
                 + labels
                 + "reason=\"HashMismatch\",schedule=\"nightly\",type=\"Verified\"} 1.0");
-    String docs = Files.readString(ProjectRoot.find().resolve("docs/run/metrics.md"));
-    assertThat(metrics())
-        .filteredOn(line -> line.startsWith("# TYPE "))
-        .isNotEmpty()
-        .map(line -> line.split(" ", -1))
-        .allSatisfy(
-            words -> assertThat(docs).contains("| `%s` | %s |".formatted(words[2], words[3])));
+    Map<String, MetricShape> manual = MetricShape.inManual(ProjectRoot.find());
+    manual.keySet().removeIf(name -> !name.startsWith("kvorum_backup_"));
+    assertThat(MetricShape.inScrape(String.join("\n", metrics()))).isEqualTo(manual);
   }
 
   @Test
