@@ -60,3 +60,58 @@ annotations:
   {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- end }}
+
+{{- /*
+Adds the `defaults` that `values` lacks. With --reuse-values, Helm gives this chart the defaults of the installed one
+in place of its own. `merge` would not do, because it also replaces false, 0 and empty lists.
+*/}}
+{{- define "kvorum-cluster.fillIn" -}}
+{{- range $name, $default := .defaults }}
+{{- if not (hasKey $.values $name) }}
+{{- $_ := set $.values $name $default }}
+{{- else if and (kindIs "map" $default) (kindIs "map" (get $.values $name)) }}
+{{- include "kvorum-cluster.fillIn" (dict "values" (get $.values $name) "defaults" $default) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- /*
+Fails an upgrade that would put this cluster in the place of one with another name. Helm would delete that one, or
+with `helm.sh/resource-policy: keep` leave it behind, and the clients would get an empty store.
+A cluster that the release drops is taken for this one's predecessor if this one is new, or if both have the same alias.
+So removing one of two aliases passes. A kept cluster that an earlier install has left is in no danger.
+*/}}
+{{- define "kvorum-cluster.rejectRenaming" -}}
+{{- $name := include "kvorum-cluster.name" . }}
+{{- $ofRelease := dict }}
+{{- range (lookup "kvorum.io/v1beta1" "StoreCluster" .Release.Namespace "").items }}
+{{- if and (eq (dig "annotations" "meta.helm.sh/release-name" "" .metadata) $.Release.Name) (not .metadata.deletionTimestamp) }}
+{{- $_ := set $ofRelease .metadata.name .metadata }}
+{{- end }}
+{{- end }}
+
+{{- $rendered := .Release.kvorumClusters }}
+{{- $parents := .Template.BasePath | splitList "/charts/" | initial }}
+{{- $predecessor := "" }}
+{{- range $other, $metadata := $ofRelease }}
+{{- $alias := regexReplaceAll "-v?[0-9]+[.][0-9]+[.].*" (dig "labels" "helm.sh/chart" "" $metadata) "" }}
+{{- $isKept := eq (dig "annotations" "helm.sh/resource-policy" "" $metadata) "keep" }}
+{{- $isNew := not (hasKey $ofRelease $name) }}
+{{- if hasKey $rendered $other }}
+  {{- /* It stays. */}}
+{{- else if eq $alias $.Chart.Name }}
+  {{- $predecessor = ternary $other $predecessor (or $isNew (not $isKept)) }}
+{{- else if has $alias (values $rendered) }}
+  {{- /* That alias checks it. */}}
+{{- else if and $parents (or (not $alias) (has $alias $parents)) }}
+  {{- /* A parent's own template has made it, and nothing here tells whether it stays. */}}
+{{- else if $isNew }}
+  {{- $predecessor = default $other $predecessor }}
+{{- end }}
+{{- end }}
+
+{{- with $predecessor }}
+{{- $value := append (append $parents $.Chart.Name | rest) "name" | join "." }}
+{{- fail (printf "this upgrade would replace the StoreCluster %s with %s, which does not have its data. To keep the cluster, set the value `%s` to %s. If you no longer need it, first run: kubectl delete storecluster %s --namespace %s" . $name $value . . $.Release.Namespace) }}
+{{- end }}
+{{- end }}

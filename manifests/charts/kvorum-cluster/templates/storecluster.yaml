@@ -1,3 +1,7 @@
+{{- if .Release.IsUpgrade }}
+{{- include "kvorum-cluster.rejectRenaming" . }}
+{{- end }}
+
 {{- $spec := include "kvorum-cluster.spec" . | fromYaml }}
 {{- with .Values.auth }}
 {{- $_ := set $spec "auth" (mergeOverwrite (default dict $spec.auth) .) }}

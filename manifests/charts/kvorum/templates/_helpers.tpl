@@ -70,3 +70,17 @@ metadata:
     {{- include "kvorum.labels" .root | nindent 4 }}
 rules:
 {{- end }}
+
+{{- /*
+Adds the `defaults` that `values` lacks. With --reuse-values, Helm gives this chart the defaults of the installed one
+in place of its own. `merge` would not do, because it also replaces false, 0 and empty lists.
+*/}}
+{{- define "kvorum.fillIn" -}}
+{{- range $name, $default := .defaults }}
+{{- if not (hasKey $.values $name) }}
+{{- $_ := set $.values $name $default }}
+{{- else if and (kindIs "map" $default) (kindIs "map" (get $.values $name)) }}
+{{- include "kvorum.fillIn" (dict "values" (get $.values $name) "defaults" $default) }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -46,7 +46,22 @@ public enum Chart {
 
   /// `helm template` with these values, in YAML.
   public String render(String values) {
-    return run(helm("template", directory().toString(), "--values=-"), values);
+    return render(directory(), values);
+  }
+
+  /// The same for a changed copy of the chart.
+  String render(Path copy, String values) {
+    return run(helm("template", copy.toString(), "--values=-"), values);
+  }
+
+  /// Copies the chart into a new directory, and returns that.
+  public Path copyTo(Path copy) throws IOException {
+    try (Stream<Path> files = Files.walk(directory())) {
+      for (Path file : files.toList()) {
+        Files.copy(file, copy.resolve(directory().relativize(file)));
+      }
+    }
+    return copy;
   }
 
   /// What an install with these values would print, with the notes.
