@@ -32,8 +32,8 @@ public enum ExitCode {
       67, "the data directory or the state database is damaged or missing", Remedy.AFTER_DAMAGE),
   NEWER_DATA(
       68,
-      "the data or the cluster needs a newer version of Kvorum: start that version again",
-      "start the newer version again; nothing was changed"),
+      "the data or the cluster needs another version of Kvorum: start that version",
+      "start the newer version again, or on a new member the version that the others run; nothing was changed"),
   BROKEN_INSTALLATION(
       69,
       "a library is missing or cannot be loaded; the data is not affected",

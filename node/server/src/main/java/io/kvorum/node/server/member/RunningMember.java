@@ -1,5 +1,7 @@
 package io.kvorum.node.server.member;
 
+import io.kvorum.node.config.ExitCode;
+import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.core.health.DrainAction;
 import io.kvorum.node.core.health.HealthState;
 import io.kvorum.node.core.raft.Leadership;
@@ -15,8 +17,10 @@ import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.config.MemberConfig.BootstrapMode;
 import io.kvorum.node.server.listener.ClientListeners;
 import io.kvorum.node.server.pipeline.MemberEvents;
+import io.kvorum.node.server.status.IncompatiblePeer;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.storage.rocksdb.RocksStore;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -123,6 +127,7 @@ public final class RunningMember implements Member {
             .add(Math.max(0, local.raft.cluster().members().size() - 1));
       }
       lastNanos = now;
+      stopIfJoinCannotWork();
       leaderlessTicks = local.raft.leaderId() == 0 ? leaderlessTicks + 1 : 0;
       if (leaderlessTicks == 3 * config.timing().electionTicks()) {
         local.streams.endLeaderless();
@@ -133,6 +138,22 @@ public final class RunningMember implements Member {
         var voters = local.raft.cluster().membership().voters();
         peers.leaderSearch.ask(voters.stream().filter(voter -> !voter.equals(self)).toList());
       }
+    }
+  }
+
+  /// Stops a joining member that cannot work with most of the cluster, as etcd does. It would never
+  /// open its client ports, so only its exit can tell why.
+  private void stopIfJoinCannotWork() {
+    List<IncompatiblePeer> found = local.backend.counters().incompatiblePeers;
+    if (config.bootstrapMode() instanceof BootstrapMode.Join(var members)
+        && 2 * found.size() >= members.size()
+        && !listenersOpened.get()) {
+      stop(
+          new StopReason.Defect(
+              new StartFailure(
+                  ExitCode.NEWER_DATA,
+                  "cannot join the cluster, because "
+                      + found.getFirst().describe(self, config.versions().product()))));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.status;
 
+import java.util.List;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.LongAdder;
@@ -56,6 +57,9 @@ public final class MemberCounters {
 
   public final LongAdder watchStreams = new LongAdder();
   public final LongAdder slowWatchers = new LongAdder();
+
+  /// The peers that this member cannot work with, as of the last second.
+  public volatile List<IncompatiblePeer> incompatiblePeers = List.of();
 
   /// The counters of the traffic with another member.
   public PeerCounters peer(long id) {

@@ -7,6 +7,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.kvorum.node.net.limits.CpuLimit;
+import io.kvorum.node.server.status.IncompatiblePeer;
 import io.kvorum.node.server.status.LocalStatus;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -53,6 +54,11 @@ public record StatusTrailers(
               trailers.put(key("kvorum-closed"), "true");
             }
             snapshots.get().forEach(fetch -> trailers.put(key("kvorum-snapshot"), fetch));
+            for (IncompatiblePeer peer : member.counters().incompatiblePeers) {
+              trailers.put(
+                  key("kvorum-incompatible-peer"),
+                  peer.id() + " " + peer.version() + " " + peer.cause());
+            }
             super.close(status, trailers);
           }
         },

@@ -81,6 +81,10 @@ final class PeerDialer {
 
   private boolean isInDoubt;
 
+  /// A method that is unknown at `found`. That may be a stranger's answer, so it counts only when
+  /// the peer accepts the spare stream there.
+  private @Nullable String unknownMethod;
+
   /// Whether a lookup or an attempt has failed since both streams were open.
   private boolean hasFailed;
 
@@ -105,6 +109,15 @@ final class PeerDialer {
 
     /// Whoever answers at this address has rejected a stream.
     void rejected(PeerAddress address, Rejection rejection, Status status);
+
+    /// The peer itself has rejected a stream, because it cannot work with this member.
+    void incompatible(String version, String cause);
+
+    /// The peer has ended a stream, because it cannot read one of its messages.
+    void notUnderstood(Status status);
+
+    /// The peer does not know a method that was called.
+    void lacksMethod(String method);
 
     /// A lookup or an attempt has failed, and the search has lasted for a while.
     void failed(String reason);
@@ -138,6 +151,10 @@ final class PeerDialer {
   /// The stream for entries, if it is open.
   @Nullable PeerStream bulk() {
     return bulk.stream();
+  }
+
+  List<URI> urls() {
+    return urls;
   }
 
   boolean isConnected() {
@@ -257,6 +274,7 @@ final class PeerDialer {
   private void foundAt(PeerAddress address) {
     found = address;
     isInDoubt = false;
+    unknownMethod = null;
     hasFailed &= !isConnected();
     spare.discardAll();
     shared.values().forEach(ManagedChannel::shutdown);
@@ -299,7 +317,10 @@ final class PeerDialer {
         : Optional.of(channels.open(found, new Addressing(), new CallObserver()));
   }
 
-  private void doubt() {
+  private void doubt(String method, Status status) {
+    if (isConnected() && status.getCode() == Status.Code.UNIMPLEMENTED) {
+      unknownMethod = method;
+    }
     if (isConnected() && !isInDoubt) {
       isInDoubt = true;
       searchAfter(LAST_PAUSE_MILLIS);
@@ -366,8 +387,12 @@ final class PeerDialer {
       wasHurried = false;
       timeoutMillis = FIRST_TIMEOUT_MILLIS;
       if (this == spare) {
+        String lacking = isConnected() && winner.address.equals(found) ? unknownMethod : null;
         winner.channel.shutdownNow();
         foundAt(winner.address);
+        if (lacking != null) {
+          owner.lacksMethod(lacking);
+        }
       } else {
         open = winner;
         foundAt(winner.address);
@@ -445,6 +470,9 @@ final class PeerDialer {
       String reason =
           String.valueOf(
               status.getCause() == null ? status.getDescription() : status.getCause().getMessage());
+      if (wasOpen && status.getCode() == Status.Code.INVALID_ARGUMENT) {
+        owner.notUnderstood(status);
+      }
       if (wasOpen) {
         lane.end(reason);
       } else {
@@ -453,7 +481,10 @@ final class PeerDialer {
       Rejection rejection = PeerHeaders.readRejection(trailers);
       if (rejection != null) {
         hasFailed = true;
-        owner.rejected(address, rejection, status);
+        PeerHeaders.readIncompatibility(trailers)
+            .ifPresentOrElse(
+                cause -> owner.incompatible(PeerHeaders.readVersion(trailers), cause),
+                () -> owner.rejected(address, rejection, status));
       } else if (!wasOpen) {
         failed(address + ": " + reason);
       }
@@ -483,7 +514,7 @@ final class PeerDialer {
                 @Override
                 public void onClose(Status status, Metadata trailers) {
                   if (isUnanswered(status) && !loop.isShuttingDown()) {
-                    loop.execute(PeerDialer.this::doubt);
+                    loop.execute(() -> doubt(method.getFullMethodName(), status));
                   }
                   super.onClose(status, trailers);
                 }

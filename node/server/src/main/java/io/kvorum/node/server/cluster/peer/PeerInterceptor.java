@@ -11,18 +11,21 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.proto.peer.PeerGrpc;
+import io.kvorum.node.server.cluster.peer.PeerHeaders.Caller;
+import io.kvorum.node.server.cluster.peer.PeerHeaders.IncompatibleHeaders;
 import io.kvorum.node.server.cluster.peer.PeerHeaders.Rejection;
 import io.kvorum.node.server.cluster.peer.PeerHeaders.Sender;
+import io.kvorum.node.server.status.IncompatiblePeer;
 import io.kvorum.node.transport.logging.RateLimitedLog;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /// Admits a peer call only if it comes from this cluster and its history, is addressed to this
-/// member, and has a valid certificate.
+/// member, speaks its protocol, and has a valid certificate.
 final class PeerInterceptor implements ServerInterceptor {
   /// The same text as in etcd.
   static final Status UNKNOWN_SENDER = Status.NOT_FOUND.withDescription("error sender not found");
@@ -35,6 +38,7 @@ final class PeerInterceptor implements ServerInterceptor {
   private final Predicate<MemberId> known;
   private final Function<Sender, Optional<String>> conflict;
   private final BooleanSupplier hasLeader;
+  private final BiConsumer<Caller, Optional<String>> onCall;
   private final RateLimitedLog rejections =
       new RateLimitedLog(LoggerFactory.getLogger(PeerInterceptor.class));
   private final RateLimitedLog unreadable =
@@ -43,19 +47,22 @@ final class PeerInterceptor implements ServerInterceptor {
   /// @param removed whether a member was removed from the cluster, as far as this one knows
   /// @param known whether a member belongs to the cluster, or may do so
   /// @param conflict why the sender is of another history, if it is
+  /// @param onCall learns who calls this member, and why the two cannot work together, if so
   PeerInterceptor(
       long clusterId,
       MemberId self,
       Predicate<MemberId> removed,
       Predicate<MemberId> known,
       Function<Sender, Optional<String>> conflict,
-      BooleanSupplier hasLeader) {
+      BooleanSupplier hasLeader,
+      BiConsumer<Caller, Optional<String>> onCall) {
     this.clusterId = clusterId;
     this.self = self;
     this.removed = removed;
     this.known = known;
     this.conflict = conflict;
     this.hasLeader = hasLeader;
+    this.onCall = onCall;
   }
 
   @Override
@@ -65,8 +72,8 @@ final class PeerInterceptor implements ServerInterceptor {
     if (distrust != null) {
       return rejected(call, Status.UNAUTHENTICATED.withDescription(distrust), new Metadata());
     }
-    Sender sender = PeerHeaders.read(headers);
-    if (sender == null) {
+    Caller caller = PeerHeaders.readCaller(headers);
+    if (caller == null) {
       boolean open =
           call.getMethodDescriptor()
               .getFullMethodName()
@@ -78,98 +85,116 @@ final class PeerInterceptor implements ServerInterceptor {
               Status.UNAUTHENTICATED.withDescription("the sender is not a member"),
               new Metadata());
     }
-    Rejection rejection = rejection(sender);
-    // A removal in another history stops the sender only if both could serve, and never for good.
-    if (rejection == null || rejection == Rejection.REMOVED) {
-      Optional<String> found = conflict.apply(sender);
-      if (found.isPresent()) {
-        boolean supersedes = rejection == Rejection.REMOVED && hasLeader.getAsBoolean();
-        return rejected(
-            call,
-            otherHistory(found.get()),
-            PeerHeaders.rejection(supersedes ? Rejection.SUPERSEDED : Rejection.HISTORY));
-      }
-    }
-    if (rejection != null) {
-      String reason = reason(rejection, sender);
-      // Start scripts take these words of etcd to mean that this member was replaced. So only the
-      // receiver logs them, and the sender is not told them.
-      String words =
-          rejection == Rejection.RECEIVER ? "ignored streaming request; ID mismatch: " : "";
-      rejections.warn(
-          words + "rejected a peer request from " + caller(sender, call) + ": " + reason);
+    // These come before the protocol, so that no stranger is taken for an incompatible member.
+    if (caller.clusterId() != clusterId) {
       return rejected(
           call,
-          Status.FAILED_PRECONDITION.withDescription(reason),
-          PeerHeaders.rejection(rejection));
+          caller,
+          Rejection.CLUSTER,
+          "request cluster ID mismatch: the sender belongs to cluster %x, but the receiver belongs to cluster %x"
+              .formatted(caller.clusterId(), clusterId));
+    }
+    if (!caller.to().equals(self)) {
+      return rejected(
+          call,
+          caller,
+          Rejection.RECEIVER,
+          "the sender expects member %s at this address, but the receiver is member %s"
+              .formatted(caller.to(), self));
+    }
+    Sender sender;
+    try {
+      sender = PeerHeaders.read(caller, headers);
+    } catch (IncompatibleHeaders incompatible) {
+      return rejectedAsIncompatible(call, caller, String.valueOf(incompatible.getMessage()));
+    }
+    boolean isRemoved = removed.test(sender.from());
+    // A removal in another history stops the sender only if both could serve, and never for good.
+    Optional<String> found = conflict.apply(sender);
+    if (found.isPresent()) {
+      boolean supersedes = isRemoved && hasLeader.getAsBoolean();
+      return rejected(
+          call,
+          otherHistory(found.get()),
+          PeerHeaders.rejection(supersedes ? Rejection.SUPERSEDED : Rejection.HISTORY));
+    }
+    if (isRemoved) {
+      return rejected(call, caller, Rejection.REMOVED, "the sender was removed from the cluster");
     }
     if (!known.test(sender.from())) {
       rejections.warn(
           "rejected a peer request from "
-              + caller(sender, call)
+              + describe(caller, call)
               + ": the cluster has no such member");
       return rejected(call, UNKNOWN_SENDER, new Metadata());
     }
+    onCall.accept(caller, PeerHeaders.readIncompatibility(headers));
     return Contexts.interceptCall(
-        Context.current().withValue(SENDER, sender), new Named<>(call, sender), headers, next);
+        Context.current().withValue(SENDER, sender), new Named<>(call, caller), headers, next);
   }
 
   static Status otherHistory(String conflict) {
     return Status.FAILED_PRECONDITION.withDescription(conflict);
   }
 
-  private static String caller(Sender sender, ServerCall<?, ?> call) {
+  private static String describe(Caller caller, ServerCall<?, ?> call) {
     Object address = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-    return "member " + sender.from() + " at " + address;
+    return "member " + caller.from() + " at " + address;
   }
 
-  /// Logs a call that fails because its messages cannot be decoded.
+  /// Reports a call that fails because its messages cannot be decoded.
   private final class Named<Q, S> extends SimpleForwardingServerCall<Q, S> {
-    private final Sender sender;
+    private final Caller caller;
 
-    Named(ServerCall<Q, S> call, Sender sender) {
+    Named(ServerCall<Q, S> call, Caller caller) {
       super(call);
-      this.sender = sender;
+      this.caller = caller;
     }
 
     @Override
     public void close(Status status, Metadata trailers) {
-      if (status.getCode() == Status.Code.INVALID_ARGUMENT
-          || status.getCode() == Status.Code.INTERNAL) {
+      boolean isInvalid = status.getCode() == Status.Code.INVALID_ARGUMENT;
+      if (isInvalid && isStreamOfAnotherVersion()) {
+        onCall.accept(
+            caller, Optional.of(PeerCompatibility.unreadable(caller.from(), self, status)));
+      } else if (isInvalid || status.getCode() == Status.Code.INTERNAL) {
         unreadable.warn(
-            caller(sender, this) + " sent an unreadable message: " + status.getDescription());
+            describe(caller, this) + " sent an unreadable message: " + status.getDescription());
       }
       super.close(status, trailers);
     }
+
+    private boolean isStreamOfAnotherVersion() {
+      return !caller.version().equals(PeerHeaders.VERSION)
+          && getMethodDescriptor()
+              .getFullMethodName()
+              .equals(PeerGrpc.getDeliverMethod().getFullMethodName());
+    }
   }
 
-  private @Nullable Rejection rejection(Sender sender) {
-    if (sender.protocol() != PeerHeaders.PROTOCOL) {
-      return Rejection.PROTOCOL;
-    }
-    if (sender.clusterId() != clusterId) {
-      return Rejection.CLUSTER;
-    }
-    if (!sender.to().equals(self)) {
-      return Rejection.RECEIVER;
-    }
-    return removed.test(sender.from()) ? Rejection.REMOVED : null;
+  /// The description has the remedy too, because 0.1.0 logs it and reads no cause from a trailer.
+  private <Q, S> ServerCall.Listener<Q> rejectedAsIncompatible(
+      ServerCall<Q, S> call, Caller caller, String cause) {
+    onCall.accept(caller, Optional.of(cause));
+    String words =
+        new IncompatiblePeer(caller.from(), caller.version(), cause)
+            .describe(self, PeerHeaders.VERSION);
+    return rejected(
+        call,
+        Status.FAILED_PRECONDITION.withDescription(words + "; " + IncompatiblePeer.REMEDY),
+        PeerHeaders.incompatibleCaller(cause));
   }
 
-  private String reason(Rejection rejection, Sender sender) {
-    return switch (rejection) {
-      case PROTOCOL ->
-          "the sender uses peer protocol %d, but the receiver uses %d"
-              .formatted(sender.protocol(), PeerHeaders.PROTOCOL);
-      case CLUSTER ->
-          "request cluster ID mismatch: the sender belongs to cluster %x, but the receiver belongs to cluster %x"
-              .formatted(sender.clusterId(), clusterId);
-      case RECEIVER ->
-          "the sender expects member %s at this address, but the receiver is member %s"
-              .formatted(sender.to(), self);
-      case HISTORY, SUPERSEDED -> "the sender holds different data";
-      case REMOVED -> "the sender was removed from the cluster";
-    };
+  private <Q, S> ServerCall.Listener<Q> rejected(
+      ServerCall<Q, S> call, Caller caller, Rejection rejection, String reason) {
+    // Start scripts take these words of etcd to mean that this member was replaced. So only the
+    // receiver logs them, and the sender is not told them.
+    String words =
+        rejection == Rejection.RECEIVER ? "ignored streaming request; ID mismatch: " : "";
+    rejections.warn(
+        words + "rejected a peer request from " + describe(caller, call) + ": " + reason);
+    return rejected(
+        call, Status.FAILED_PRECONDITION.withDescription(reason), PeerHeaders.rejection(rejection));
   }
 
   private static <Q, S> ServerCall.Listener<Q> rejected(

@@ -2,20 +2,28 @@ package io.kvorum.node.server.cluster.peer;
 
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.grpc.stub.MetadataUtils;
 import io.kvorum.node.core.disk.DiskBudget.Disk;
 import io.kvorum.node.core.health.Report;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Message;
 import io.kvorum.node.core.replica.Lineage;
 import io.kvorum.node.core.replica.PeerMessage;
+import io.kvorum.node.proto.peer.DescribeRequest;
 import io.kvorum.node.proto.peer.MessageBatch;
+import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.server.cluster.peer.PeerHeaders.Rejection;
+import io.kvorum.node.server.status.IncompatiblePeer;
 import io.kvorum.node.transport.logging.RateLimitedLog;
 import io.netty.channel.EventLoop;
 import java.net.URI;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,11 +40,16 @@ final class PeerLink {
 
   private static final int MAX_LOGGED_FAILURES = 32;
 
+  /// How long a call may take that only tells the peer of a finding.
+  static final long TELL_SECONDS = 2;
+
   private final RateLimitedLog rejections = new RateLimitedLog(LOG);
   private final RateLimitedLog failures = new RateLimitedLog(LOG);
   private final MemberId peer;
   private final Owner owner;
   private final PeerDialer dialer;
+  private final Supplier<Metadata> headers;
+  private final PeerCompatibility compatibility;
   private long openedNanos;
   private long lastReceivedNanos;
   private boolean announced;
@@ -84,6 +97,8 @@ final class PeerLink {
       Owner owner) {
     this.peer = peer;
     this.owner = owner;
+    this.headers = headers;
+    compatibility = new PeerCompatibility(peer);
     dialer = new PeerDialer(urls, loop, channels, headers, new DialerOwner());
   }
 
@@ -145,6 +160,55 @@ final class PeerLink {
     lastReceivedNanos = nowNanos;
   }
 
+  /// Records a call of the peer, and why the two cannot work together, if so. Such a peer is not
+  /// silent, although no message of it arrives.
+  void recordCall(String version, Optional<String> incompatibility, long nowNanos) {
+    compatibility.runs(version);
+    if (incompatibility.isPresent()) {
+      recordReceived(nowNanos);
+      recordIncompatibility(incompatibility.get());
+    }
+  }
+
+  private void recordIncompatibility(String cause) {
+    compatibility
+        .found(cause)
+        .ifPresent(news ->
+            LOG.atError()
+                .addKeyValue("remote-peer-id", peer)
+                .addKeyValue("remote-peer-urls", dialer.urls())
+                .addKeyValue("what-to-do", IncompatiblePeer.REMEDY)
+                .log(news.describe(self(), PeerHeaders.VERSION)));
+  }
+
+  private MemberId self() {
+    return Objects.requireNonNull(PeerHeaders.readCaller(headers.get())).from();
+  }
+
+  /// Records a finding that the peer cannot make itself, and tells it. The future completes when
+  /// that call has ended, in whatever way.
+  CompletableFuture<Void> reportIncompatibility(String cause) {
+    recordIncompatibility(cause);
+    var ended = new CompletableFuture<Void>();
+    dialer
+        .channel(PeerDialer.Purpose.CALLS)
+        .ifPresentOrElse(
+            channel ->
+                PeerGrpc.newFutureStub(channel)
+                    .withInterceptors(
+                        MetadataUtils.newAttachHeadersInterceptor(
+                            PeerHeaders.incompatibility(cause)))
+                    .withDeadlineAfter(TELL_SECONDS, TimeUnit.SECONDS)
+                    .describe(DescribeRequest.getDefaultInstance())
+                    .addListener(() -> ended.complete(null), Runnable::run),
+            () -> ended.complete(null));
+    return ended;
+  }
+
+  Optional<IncompatiblePeer> incompatibility() {
+    return compatibility.finding();
+  }
+
   /// Records that a heartbeat was sent.
   void asked(long round, long nowNanos) {
     askedRound = round;
@@ -163,6 +227,7 @@ final class PeerLink {
 
   /// Sends a keep-alive and reconnects if the peer is silent. Called every second.
   void watch(long nowNanos) {
+    compatibility.tick();
     if (!reported) {
       sendSign(MessageBatch.getDefaultInstance());
     }
@@ -192,22 +257,31 @@ final class PeerLink {
         openedNanos = System.nanoTime();
         announced = true;
         loggedFailures.clear();
-        LOG.atInfo().addKeyValue("peer-id", peer).log("peer became active");
-        // Start scripts wait for these words of etcd.
-        LOG.atInfo()
-            .addKeyValue("remote-peer-id", peer)
-            .log("established TCP streaming connection with remote peer");
+        if (logsConnections()) {
+          LOG.atInfo().addKeyValue("peer-id", peer).log("peer became active");
+          // Start scripts wait for these words of etcd.
+          LOG.atInfo()
+              .addKeyValue("remote-peer-id", peer)
+              .log("established TCP streaming connection with remote peer");
+        }
         owner.connected(peer);
       }
+    }
+
+    /// Each message that an incompatible peer cannot read ends a stream.
+    private boolean logsConnections() {
+      return incompatibility().isEmpty();
     }
 
     @Override
     public void broke(String reason) {
       if (announced) {
-        LOG.atWarn()
-            .addKeyValue("peer-id", peer)
-            .addKeyValue("error", reason)
-            .log("peer became inactive (message send to peer failed)");
+        if (logsConnections()) {
+          LOG.atWarn()
+              .addKeyValue("peer-id", peer)
+              .addKeyValue("error", reason)
+              .log("peer became inactive (message send to peer failed)");
+        }
         announced = false;
         owner.disconnected(peer);
       }
@@ -227,12 +301,36 @@ final class PeerLink {
         owner.conflictReportedBy(peer, String.valueOf(status.getDescription()));
         return;
       }
+      if (rejection == Rejection.PROTOCOL && incompatibility().isPresent()) {
+        return;
+      }
       rejections
           .atWarn()
           .addKeyValue("error", rejection == Rejection.CLUSTER ? "cluster ID mismatch" : "rejected")
           .log(
               "a connection for member %s was rejected at %s, and will be tried again: %s"
                   .formatted(peer, address, status.getDescription()));
+    }
+
+    @Override
+    public void incompatible(String version, String cause) {
+      compatibility.runs(version);
+      recordIncompatibility(cause);
+    }
+
+    @Override
+    public void notUnderstood(Status status) {
+      if (compatibility.runsAnotherVersion()) {
+        recordIncompatibility(PeerCompatibility.unreadable(self(), peer, status));
+      }
+    }
+
+    @Override
+    public void lacksMethod(String method) {
+      var _ =
+          reportIncompatibility(
+              "member %s calls the method %s, which member %s does not know"
+                  .formatted(self(), method, peer));
     }
 
     @Override

@@ -24,6 +24,10 @@ import java.net.URI;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -131,7 +135,8 @@ public final class PeerNetwork {
             id -> raft.cluster().isRemoved(id),
             transport::admits,
             transport::conflictWith,
-            () -> raft.leaderId() != 0);
+            () -> raft.leaderId() != 0,
+            transport::onCall);
     port.serve(ServerInterceptors.intercept(RequestDecoding.of(peers.bindService()), gate));
   }
 
@@ -170,6 +175,23 @@ public final class PeerNetwork {
   /// Opens a separate channel to a member for a snapshot. The caller closes it.
   public Optional<ManagedChannel> openChannel(MemberId member) {
     return transport.dialerOf(member).flatMap(PeerDialer::openChannel);
+  }
+
+  /// Has both members log that this one cannot read the snapshot of the other. It blocks for a
+  /// moment, because this member stops next.
+  public void reportUnreadableSnapshot(MemberId sender, String why) {
+    String cause =
+        "member %s cannot read the snapshot of member %s: %s"
+            .formatted(new MemberId(raft.memberId()), sender, why);
+    try {
+      CompletableFuture.completedFuture(cause)
+          .thenComposeAsync(told -> transport.reportIncompatibility(sender, told), raftStage.loop())
+          .get(2 * PeerLink.TELL_SECONDS, TimeUnit.SECONDS);
+    } catch (ExecutionException | TimeoutException | RejectedExecutionException unheard) {
+      // This member's exit still names the cause.
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   public void close() {

@@ -13,8 +13,10 @@ import io.kvorum.node.core.replica.PeerMessage;
 import io.kvorum.node.core.replica.PeerSender;
 import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.server.api.PeerUrls;
+import io.kvorum.node.server.cluster.peer.PeerHeaders.Caller;
 import io.kvorum.node.server.cluster.peer.PeerHeaders.Sender;
 import io.kvorum.node.server.pipeline.RaftStage;
+import io.kvorum.node.server.status.IncompatiblePeer;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.transport.logging.RateLimitedLog;
 import java.net.URI;
@@ -23,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -45,6 +48,7 @@ public final class PeerTransport implements PeerSender {
   private final Predicate<MemberId> snapshotReaders;
   private final TreeMap<MemberId, PeerLink> links = new TreeMap<>();
   private final RateLimitedLog conflicts = new RateLimitedLog(LOG);
+  private final RateLimitedLog incompatibleCallers = new RateLimitedLog(LOG);
 
   /// The members according to the local state.
   private Set<MemberId> members = Set.of();
@@ -87,6 +91,8 @@ public final class PeerTransport implements PeerSender {
 
   void keepAlive() {
     links.values().forEach(link -> link.watch(System.nanoTime()));
+    counters.incompatiblePeers =
+        links.values().stream().flatMap(link -> link.incompatibility().stream()).toList();
   }
 
   /// Connects to the cluster's members, and disconnects from removed ones.
@@ -180,6 +186,27 @@ public final class PeerTransport implements PeerSender {
               conflict);
     }
     raftStage.postLocally(replica -> replica.conflictsWith(peer, conflict));
+  }
+
+  /// Records a caller's version, and why it cannot work with this member, if so. A caller without a
+  /// link may be no member, and is only logged.
+  void onCall(Caller caller, Optional<String> incompatibility) {
+    PeerLink link = links.get(caller.from());
+    if (link != null) {
+      link.recordCall(caller.version(), incompatibility, System.nanoTime());
+    } else if (incompatibility.isPresent()) {
+      incompatibleCallers.warn(
+          new IncompatiblePeer(caller.from(), caller.version(), incompatibility.get())
+              .describe(self.id(), PeerHeaders.VERSION));
+    }
+  }
+
+  /// See [PeerLink#reportIncompatibility].
+  CompletableFuture<Void> reportIncompatibility(MemberId peer, String cause) {
+    PeerLink link = links.get(peer);
+    return link == null
+        ? CompletableFuture.completedFuture(null)
+        : link.reportIncompatibility(cause);
   }
 
   /// Handles a stream opened by an admitted peer. If the link to it is down, it reconnects now.

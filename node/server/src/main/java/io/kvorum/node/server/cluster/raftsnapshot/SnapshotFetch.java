@@ -161,6 +161,7 @@ public final class SnapshotFetch {
     } catch (IOException | RuntimeException failure) {
       counters.peer(offer.from().value()).snapshotsLost.increment();
       if (isOfNewerProgram(failure)) {
+        network.reportUnreadableSnapshot(offer.from(), String.valueOf(failure.getMessage()));
         onFailure.accept(failure);
       } else if (!closing) {
         LOG.warn("a snapshot could not be fetched from member {}", offer.from(), failure);

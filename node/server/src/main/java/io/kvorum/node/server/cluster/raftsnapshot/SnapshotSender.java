@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 /// Serves snapshots to other members. Each fetch pins a checkpoint of hard links, and reads its
 /// files from any offset. Reads and writes continue meanwhile.
 public final class SnapshotSender implements SnapshotCalls {
-  static final int FORMAT = 1;
+  public static final int FORMAT = 1;
 
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
   private static final String PREFIX = "sending-";

@@ -4,7 +4,7 @@ import io.grpc.stub.StreamObserver;
 import io.kvorum.node.proto.peer.MessageBatch;
 
 /// The receiving end of a fake member's stream.
-final class IgnoredBatches implements StreamObserver<MessageBatch> {
+public final class IgnoredBatches implements StreamObserver<MessageBatch> {
   @Override
   public void onNext(MessageBatch batch) {}
 

@@ -113,7 +113,13 @@ final class PeerCertificatesIT {
             ServerInterceptors.intercept(
                 service,
                 new PeerInterceptor(
-                    1, new MemberId(1), _ -> false, _ -> true, _ -> Optional.empty(), () -> true)))
+                    1,
+                    new MemberId(1),
+                    _ -> false,
+                    _ -> true,
+                    _ -> Optional.empty(),
+                    () -> true,
+                    (_, _) -> {})))
         .build()
         .start();
   }
