@@ -63,14 +63,22 @@ public final class EndpointCommands {
   }
 
   private static void health(Invocation invocation) throws ClientFailure, IOException {
-    var healths = callEach(invocation, "health", new ArrayList<>(), EndpointCommands::probe);
+    List<Client> given = invocation.client().each();
+    List<Client> clients;
+    try {
+      clients = clients(invocation);
+    } catch (ClientFailure noList) {
+      throw ClientFailure.error(noList.text() + Incompatibilities.at(given));
+    }
+    var healths =
+        callEach(invocation, clients, "health", new ArrayList<>(), EndpointCommands::probe);
     if (invocation.plain()) {
       printHealth(invocation, healths);
     } else {
       invocation.print(new Printout.EndpointHealth(healths));
     }
     if (!healths.stream().allMatch(Printout.Health::healthy)) {
-      throw ClientFailure.error("unhealthy cluster");
+      throw ClientFailure.error("unhealthy cluster" + Incompatibilities.at(clients));
     }
   }
 
@@ -124,6 +132,7 @@ public final class EndpointCommands {
     var statuses =
         callEach(
             invocation,
+            clients(invocation),
             "status",
             errors,
             client -> new Printout.Status(client.endpoint().text(), status(client)));
@@ -144,7 +153,8 @@ public final class EndpointCommands {
         client ->
             new Printout.Hash(
                 client.endpoint().text(), client.read(MaintenanceGrpc.getHashKVMethod(), request));
-    invocation.print(new Printout.EndpointHash(callEach(invocation, "hash", errors, hash)));
+    invocation.print(
+        new Printout.EndpointHash(callEach(invocation, clients(invocation), "hash", errors, hash)));
     if (!errors.isEmpty()) {
       throw ClientFailure.error(errors.getLast());
     }
@@ -176,9 +186,8 @@ public final class EndpointCommands {
   /// Calls all endpoints concurrently and returns the results of those that succeed. Each failure
   /// is printed and added to `errors`.
   private static <T> List<T> callEach(
-      Invocation invocation, String what, List<String> errors, Call<T> call)
+      Invocation invocation, List<Client> clients, String what, List<String> errors, Call<T> call)
       throws ClientFailure, IOException {
-    List<Client> clients = clients(invocation);
     List<Future<T>> calls;
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       calls = clients.stream().map(client -> threads.submit(() -> call.on(client))).toList();
