@@ -188,7 +188,8 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
                     new MemberHealth.Hash.Unknown(),
                     Objects.requireNonNullElse(member.degradation(), ""),
                     false,
-                    Map.of())));
+                    Map.of(),
+                    List.of())));
       }
     }
     List<MemberListEntry> list =

@@ -42,10 +42,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -92,9 +95,14 @@ public final class MemberCalls implements MemberStatusSource {
     statuses.forEach((name, outcome) -> {
       if (health(clusterRecord, outcome) instanceof MemberHealth.Up
           && outcome instanceof StatusOutcome.Replied(var reply)) {
-        replies.put(name, confirmed(reply, Objects.requireNonNull(endpoints.get(name))));
+        replies.put(name, reply);
       }
     });
+    Set<String> incompatible = incompatibleIds(replies.values());
+    replies.replaceAll((name, reply) ->
+        !reply.degradation().isEmpty() || incompatible.contains(reply.memberId())
+            ? confirmed(reply, Objects.requireNonNull(endpoints.get(name)))
+            : reply);
     Map<String, MemberHealth.Hash> hashes = dataHashes(replies, endpoints, pods);
     replies.forEach((name, reply) ->
         statuses.put(
@@ -140,11 +148,21 @@ public final class MemberCalls implements MemberStatusSource {
         .forEach(snapshots::remove);
   }
 
-  /// Returns the reply, but without its leader if the member is degraded and fails a read. Such a
-  /// member must not count towards the quorum, though it may still name a leader.
+  /// The IDs of the members on both sides of each reported incompatibility.
+  private static Set<String> incompatibleIds(Collection<StatusReply> replies) {
+    return replies.stream()
+        .flatMap(reply ->
+            reply.incompatiblePeers().stream()
+                .flatMap(peer -> Stream.of(reply.memberId(), peer.id())))
+        .collect(Collectors.toSet());
+  }
+
+  /// Returns the reply, but without its leader if the member fails a read. A degraded member may
+  /// still name a leader, and so does one that hears a leader which rejects its answers. Neither
+  /// must count towards the quorum.
   private StatusReply confirmed(StatusReply reply, MemberEndpoint endpoint) {
     try {
-      if (!reply.degradation().isEmpty() && !reply.leader().isEmpty()) {
+      if (!reply.leader().isEmpty()) {
         stores.read(endpoint);
       }
       return reply;
@@ -404,7 +422,9 @@ public final class MemberCalls implements MemberStatusSource {
                   reply.dataHash(),
                   reply.clusterId(),
                   reply.degradation(),
-                  reply.closed())
+                  reply.closed(),
+                  reply.version(),
+                  reply.incompatiblePeers())
               : new MemberHealth.WrongCluster(reply.clusterId());
     };
   }

@@ -7,6 +7,7 @@ import io.kvorum.crds.RemovalCause;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.ClusterRecord.Replacement.Cause;
 import io.kvorum.operator.model.DataSafety;
+import io.kvorum.operator.model.Incompatibility;
 import io.kvorum.operator.model.ListedMember;
 import io.kvorum.operator.model.MemberDiagnosis;
 import io.kvorum.operator.model.Move;
@@ -487,7 +488,8 @@ public final class MembershipRules {
         || (diagnosis.remedy().replaces() && hasLostItsNode(listed, learner))) {
       return Optional.of(diagnosis.why());
     }
-    return isLate(s, learner) && !mayBeBusy(s, learner)
+    // Another learner of the same version would fare no better.
+    return isLate(s, learner) && !mayBeBusy(s, learner) && !Incompatibility.affects(s, learner)
         ? Optional.of("it did not start within " + LEARNER_START_LIMIT.toMinutes() + " minutes")
         : Optional.empty();
   }

@@ -89,6 +89,11 @@ public final class FailureDetector {
           "another member responds at its address",
           "it returns when its Pod has its own address");
     }
+    Optional<Incompatibility> incompatibility = Incompatibility.of(s, member);
+    if (incompatibility.isPresent() && !member.seesLeader()) {
+      return needsOwner(
+          Reason.INVALID_SPEC, incompatibility.get().why(), Incompatibility.advice(s));
+    }
     if (member.isDegraded()) {
       boolean isFull = member.space().diskTotalBytes() > 0 && member.space().diskFreeBytes() == 0;
       MemberDiagnosis found = ofDegradation("it is degraded: " + up.degradation());
@@ -212,7 +217,7 @@ public final class FailureDetector {
                     "its node is gone",
                     Remedy.REPLACE_LATER,
                     "it returns if another node can attach its volume");
-            case READY, UNBOUND, UNKNOWN -> ofProblem(pod);
+            case READY, UNBOUND, UNKNOWN -> ofSilentOutcast(pod).orElseGet(() -> ofProblem(pod));
           };
     };
   }
@@ -226,6 +231,17 @@ public final class FailureDetector {
     }
     NodeView last = s.observed().nodes().get(member.node());
     return last == null ? NodeState.GONE : last.ready() ? pod.node() : NodeState.NOT_READY;
+  }
+
+  /// Diagnoses a member that has not opened its ports, and that others cannot work with. The reason
+  /// is not a permanent one, because their reports may be about the Pod before this one.
+  private Optional<MemberDiagnosis> ofSilentOutcast(PodState.Present pod) {
+    return Incompatibility.of(s, member)
+        .filter(_ ->
+            pod.phase() == PodState.Phase.RUNNING
+                && !pod.terminating()
+                && !Incompatibility.hasExited(member))
+        .map(found -> needsOwner(Reason.NOT_RESPONDING, found.why(), Incompatibility.advice(s)));
   }
 
   private MemberDiagnosis ofProblem(PodState.Present pod) {
@@ -308,11 +324,11 @@ public final class FailureDetector {
                   "it does not know one of its flags",
                   "fix spec.config or spec.version");
           case 66, 67 -> ofDamage();
-          case 68 ->
+          case Incompatibility.EXIT_CODE ->
               needsOwner(
                   Reason.INVALID_SPEC,
-                  "its version is too old for this cluster",
-                  "set spec.version back to the newer version");
+                  "its version cannot work with this cluster or its data",
+                  Incompatibility.advice(s));
           case 69 ->
               needsOwner(
                   Reason.INVALID_SPEC,

@@ -7,7 +7,7 @@ public sealed interface MemberHealth {
 
   /// The member responds. `leaderId` is empty if it has no leader. `degradation` is the member's
   /// evidence that it serves much worse than its peers, or empty. `closed` is whether it rejects
-  /// all clients until its accounts are set up.
+  /// all clients until its accounts are set up. `version` is empty if it is unknown.
   record Up(
       String memberId,
       String leaderId,
@@ -17,7 +17,9 @@ public sealed interface MemberHealth {
       Hash dataHash,
       String clusterId,
       String degradation,
-      boolean closed)
+      boolean closed,
+      String version,
+      List<IncompatiblePeer> incompatiblePeers)
       implements MemberHealth {
     /// A member that reports no statistics and no alarm.
     public Up(String memberId, String leaderId, boolean learner) {
@@ -30,9 +32,14 @@ public sealed interface MemberHealth {
           new Hash.Unknown(),
           "",
           "",
-          false);
+          false,
+          "",
+          List.of());
     }
   }
+
+  /// A peer that the member cannot work with. See [Incompatibility].
+  record IncompatiblePeer(String id, String version, String cause) {}
 
   /// The member does not respond.
   record Silent(String why) implements MemberHealth {}

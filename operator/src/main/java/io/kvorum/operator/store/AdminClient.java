@@ -20,6 +20,7 @@ import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.client.ClientTls;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.Login;
+import io.kvorum.node.client.cluster.ReportedIncompatibility;
 import io.kvorum.node.proto.etcd.AlarmMember;
 import io.kvorum.node.proto.etcd.AlarmRequest;
 import io.kvorum.node.proto.etcd.AlarmType;
@@ -276,7 +277,11 @@ public final class AdminClient implements AutoCloseable {
         new MemberHealth.Hash.Unknown(),
         Objects.requireNonNullElse(trailers.get(DEGRADATION), ""),
         trailers.containsKey(CLOSED),
-        snapshotPercents(trailers));
+        snapshotPercents(trailers),
+        ReportedIncompatibility.of(trailers).stream()
+            .map(each ->
+                new MemberHealth.IncompatiblePeer(each.peerId(), each.peerVersion(), each.cause()))
+            .toList());
   }
 
   /// Each trailer has a member's ID, its bytes so far, and the total.

@@ -1,6 +1,7 @@
 package io.kvorum.operator.store;
 
 import io.kvorum.operator.model.MemberHealth.Hash;
+import io.kvorum.operator.model.MemberHealth.IncompatiblePeer;
 import io.kvorum.operator.model.SpaceUsage;
 import io.kvorum.operator.model.StoreAlarm;
 import java.util.List;
@@ -27,7 +28,8 @@ public record StatusReply(
     Hash dataHash,
     String degradation,
     boolean closed,
-    Map<String, Integer> snapshotPercents) {
+    Map<String, Integer> snapshotPercents,
+    List<IncompatiblePeer> incompatiblePeers) {
   public StatusReply with(SpaceUsage otherSpace, Hash otherHash) {
     return new StatusReply(
         clusterId,
@@ -44,7 +46,8 @@ public record StatusReply(
         otherHash,
         degradation,
         closed,
-        snapshotPercents);
+        snapshotPercents,
+        incompatiblePeers);
   }
 
   public StatusReply withoutLeader() {
@@ -63,6 +66,7 @@ public record StatusReply(
         dataHash,
         degradation,
         closed,
-        snapshotPercents);
+        snapshotPercents,
+        incompatiblePeers);
   }
 }

@@ -635,7 +635,9 @@ final class BuggyPlanners {
                             hash,
                             up.clusterId(),
                             up.degradation(),
-                            up.closed()))
+                            up.closed(),
+                            up.version(),
+                            up.incompatiblePeers()))
                     : m);
   }
 }

@@ -1106,7 +1106,17 @@ public final class ClusterSimulation {
     String id = Long.toHexString(stranger.memberId());
     return known == null || known.equals(cluster)
         ? new MemberHealth.Up(
-            id, id, false, SpaceUsage.UNKNOWN, List.of(), new Hash.Unknown(), cluster, "", false)
+            id,
+            id,
+            false,
+            SpaceUsage.UNKNOWN,
+            List.of(),
+            new Hash.Unknown(),
+            cluster,
+            "",
+            false,
+            "",
+            List.of())
         : new MemberHealth.WrongCluster(cluster);
   }
 
@@ -1128,7 +1138,9 @@ public final class ClusterSimulation {
               new Hash.Unknown(),
               volume.otherStore,
               "",
-              false)
+              false,
+              "",
+              List.of())
           : new MemberHealth.WrongCluster(volume.otherStore);
     }
     boolean learner = store.byId(id).map(FakeStore.Entry::learner).orElse(false);
@@ -1144,7 +1156,9 @@ public final class ClusterSimulation {
             : new Hash.Unknown(),
         clusterId(),
         isDegraded(name) ? "evidence" : "",
-        false);
+        false,
+        "",
+        List.of());
   }
 
   // ---- what is done

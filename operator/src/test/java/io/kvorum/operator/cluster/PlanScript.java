@@ -471,7 +471,22 @@ final class PlanScript {
         },
         "c1",
         line.getOrDefault("degraded", ""),
-        line.containsKey("closed"));
+        line.containsKey("closed"),
+        line.getOrDefault("version", ""),
+        incompatiblePeers(line));
+  }
+
+  /// `rejects=ID:VERSION,...`
+  private List<MemberHealth.IncompatiblePeer> incompatiblePeers(Map<String, String> line) {
+    return Optional.ofNullable(line.get("rejects")).stream()
+        .flatMap(all -> Stream.of(all.split(",", -1)))
+        .map(each -> each.split(":", -1))
+        .map(each ->
+            new MemberHealth.IncompatiblePeer(
+                each[0],
+                each[1],
+                "member %s lacks a header that member %s requires".formatted(each[0], id(line))))
+        .toList();
   }
 
   private SpaceUsage space(Map<String, String> line) {

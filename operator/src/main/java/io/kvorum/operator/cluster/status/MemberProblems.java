@@ -6,14 +6,17 @@ import io.kvorum.crds.MemberPhase;
 import io.kvorum.crds.Reason;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataSafety;
+import io.kvorum.operator.model.Incompatibility;
 import io.kvorum.operator.model.MemberDiagnosis;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.model.Remediation;
+import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.objects.ClusterSettings;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -42,7 +45,25 @@ final class MemberProblems {
     RecoveryRecord recovery = cluster.clusterRecord().origin().recovery();
     return recovery != null && !recovery.copiesInPlace()
         ? Stream.empty()
-        : observed.members().stream().flatMap(member -> problem(member).stream());
+        : Stream.concat(
+            observed.members().stream().flatMap(member -> problem(member).stream()),
+            incompatibilities());
+  }
+
+  /// What the members report, also during a planned restart or while all of them have a leader.
+  private Stream<Finding> incompatibilities() {
+    Situation s = cluster.situation();
+    return observed.members().stream()
+        .filter(_ -> observed.members().stream().allMatch(ObservedMember::answers))
+        .sorted(Comparator.comparing(ObservedMember::seesLeader))
+        .flatMap(member ->
+            Incompatibility.of(s, member)
+                .map(found ->
+                    new Finding(
+                        Reason.INVALID_SPEC,
+                        "%s: %s; %s"
+                            .formatted(member.name(), found.why(), Incompatibility.advice(s))))
+                .stream());
   }
 
   private Optional<Finding> problem(ObservedMember member) {

@@ -111,7 +111,9 @@ final class SpaceProblemsTest {
             new MemberHealth.Hash.Unknown(),
             "",
             "",
-            false);
+            false,
+            "",
+            List.of());
     StoreCluster cluster = Demo.cluster("");
     cluster.setStatus(before);
     return StatusBuilder.of(

@@ -395,7 +395,9 @@ final class StatusBuilderTest {
             new MemberHealth.Hash.Unknown(),
             "",
             "",
-            true);
+            true,
+            "",
+            List.of());
     StoreClusterStatus status =
         StatusBuilder.of(
             Demo.cluster(spec),
@@ -452,6 +454,35 @@ final class StatusBuilderTest {
             new StepResult(other, new StepOutcome.Applied(), null, null, List.of()));
 
     assertThat(condition(ConditionType.STALLED, status)).startsWith(stalled);
+  }
+
+  /// As when one of them lacks a method that Raft does not need.
+  @Test
+  void membersThatCannotWorkTogether_areNamed_evenIfBothHaveALeader() {
+    var old = running("1", "0.1.0", List.of());
+    var upgraded =
+        running("2", "0.2.0", List.of(new MemberHealth.IncompatiblePeer("1", "unknown", "why")));
+
+    StoreClusterStatus status =
+        status(
+            List.of(voter(old), member(2, MemberPhase.VOTER, pod(0, Problem.NONE), upgraded)),
+            new ReadResult.Known<>(
+                List.of(
+                    new MemberListEntry("1", "demo-1", url(1), false, old),
+                    new MemberListEntry("2", "demo-2", url(2), false, upgraded))),
+            Map.of(),
+            null);
+
+    assertThat(condition(ConditionType.DEGRADED, status))
+        .startsWith(
+            "True InvalidSpec demo-1: it (version 0.1.0) cannot work with demo-2 (version 0.2.0): why; set spec.version to 0.1.0");
+  }
+
+  private static MemberHealth.Up running(
+      String id, String version, List<MemberHealth.IncompatiblePeer> peers) {
+    var hash = new MemberHealth.Hash.Unknown();
+    return new MemberHealth.Up(
+        id, "1", false, SpaceUsage.UNKNOWN, List.of(), hash, "", "", false, version, peers);
   }
 
   /// The status of a cluster with one voter for each pod, all of which answer.
