@@ -60,7 +60,7 @@ final class CronSchedule {
       LocalDateTime next = after(time);
       Duration share = Duration.between(time, next).dividedBy(DELAYS_PER_PERIOD);
       longest = share.compareTo(longest) < 0 ? share : longest;
-      if (next.getHour() != time.getHour()) {
+      if (!next.truncatedTo(ChronoUnit.HOURS).equals(time.truncatedTo(ChronoUnit.HOURS))) {
         break;
       }
       time = next;

@@ -65,7 +65,7 @@ final class CronScheduleTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"* * * * *, 15", "'0,2 * * * *', 30", "0 0 * * *, 300"})
+  @CsvSource({"* * * * *, 15", "'0,2 * * * *', 30", "0 0 * * *, 300", "'0,30,32 0 * * *', 30"})
   void starts_areSpreadWellWithinThePeriod(String expression, long seconds) {
     Instant slot = Instant.parse("2026-01-01T00:00:00Z");
     List<Long> delays =
