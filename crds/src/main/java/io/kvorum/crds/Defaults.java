@@ -7,11 +7,21 @@ import io.fabric8.generator.annotation.Default;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
+import java.util.List;
 
 /// Applies the defaults of the CRDs, as the API server does. The operator needs that for specs that
 /// no API server has seen, and for those that are older than a field.
 public final class Defaults {
   private static final KubernetesSerialization JSON = new KubernetesSerialization();
+
+  /// Each call of `getRecordComponents` makes new ones, which parse their annotations again.
+  private static final ClassValue<List<RecordComponent>> FIELDS =
+      new ClassValue<>() {
+        @Override
+        protected List<RecordComponent> computeValue(Class<?> type) {
+          return List.of(type.getRecordComponents());
+        }
+      };
 
   private Defaults() {}
 
@@ -26,7 +36,7 @@ public final class Defaults {
     if (!type.isRecord() || !(tree instanceof ObjectNode object)) {
       return;
     }
-    for (RecordComponent field : type.getRecordComponents()) {
+    for (RecordComponent field : FIELDS.get(type)) {
       Default fallback = field.getAccessor().getAnnotation(Default.class);
       if (fallback != null && !object.hasNonNull(field.getName())) {
         String value = fallback.value();
