@@ -21,11 +21,11 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.RocksDBException;
 
 /// The work of a compaction, a delta and a restart follows the change, not the size of the store.
@@ -54,9 +54,18 @@ final class CompactionWorkTest {
     store.close();
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {2_000, 20_000})
-  void work_followsTheChange(int keys) throws RocksDBException {
+  @Test
+  void work_followsTheChange() throws RocksDBException {
+    requireWorkOfTheChange(2_000);
+  }
+
+  @Test
+  @Tag("slow")
+  void work_followsTheChange_inAStoreOfTenTimesTheSize() throws RocksDBException {
+    requireWorkOfTheChange(20_000);
+  }
+
+  private void requireWorkOfTheChange(int keys) throws RocksDBException {
     put(IntStream.range(0, keys), VALUE_BYTES);
     compact();
     settle(PLENTY);

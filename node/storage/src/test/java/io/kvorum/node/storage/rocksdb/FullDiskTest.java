@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
+import io.kvorum.node.storage.disk.DiskReserve;
 import io.kvorum.testkit.Await;
-import io.kvorum.testkit.Pacing;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -88,6 +88,7 @@ final class FullDiskTest {
   void flushThatFailsWhileAWriteAndOtherWorkWaitForIt_letsThemAllEnd() throws IOException {
     var mayFlush = new AtomicReference<>(CompletableFuture.<Void>completedFuture(null));
     var waitedForRoom = new AtomicBoolean();
+    var reserve = new DiskReserve(directory.resolve("reserve"), directory, directory);
     var settings =
         new StoreSettings(
             4 << 20,
@@ -96,8 +97,7 @@ final class FullDiskTest {
             _ -> mayFlush.get().join(),
             () -> {
               waitedForRoom.set(true);
-              Pacing.pause(Duration.ofMillis(50));
-              return true;
+              return reserve.awaitRoom();
             });
     RocksStore store = RocksStore.open(directory.resolve("db"), settings, _ -> {});
     try {
