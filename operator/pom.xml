@@ -12,6 +12,10 @@
   <artifactId>operator</artifactId>
   <name>Kvorum operator</name>
 
+  <properties>
+    <test.threads>2</test.threads>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>

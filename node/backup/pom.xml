@@ -12,6 +12,10 @@
   <artifactId>node-backup</artifactId>
   <name>Kvorum node: backup</name>
 
+  <properties>
+    <test.threads>2</test.threads>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>

@@ -12,6 +12,10 @@
   <artifactId>node-storage</artifactId>
   <name>Kvorum node: storage</name>
 
+  <properties>
+    <test.threads>2</test.threads>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>

@@ -12,6 +12,10 @@
   <artifactId>plugin</artifactId>
   <name>Kvorum operator: kubectl plugin</name>
 
+  <properties>
+    <test.threads>2</test.threads>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>
