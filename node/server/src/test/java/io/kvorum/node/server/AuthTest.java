@@ -44,7 +44,9 @@ import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveResponse;
 import io.kvorum.node.proto.etcd.LeaseLeasesRequest;
 import io.kvorum.node.proto.etcd.LeaseTimeToLiveRequest;
+import io.kvorum.node.proto.etcd.MemberAddRequest;
 import io.kvorum.node.proto.etcd.MemberListRequest;
+import io.kvorum.node.proto.etcd.MemberPromoteRequest;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.PutResponse;
 import io.kvorum.node.proto.etcd.RangeRequest;
@@ -822,39 +824,21 @@ class AuthTest {
   }
 
   @Test
-  @Tag("slow")
-  void usersReachAMemberWithASnapshot() throws Exception {
-    try (var cluster = LocalCluster.of(directory, 3)) {
-      cluster.with("--snapshot-catchup-entries=5");
-      cluster.start();
-      LocalCluster.Node late = cluster.node(3);
-      late.kill();
-      Calls.putUntilDone(cluster.node(1), "before", "0");
-      enable(cluster.node(1));
-      String first = cluster.node(1).logSegments().getFirst();
-      String second = cluster.node(2).logSegments().getFirst();
-      // A graceful stop makes the state durable, and a start begins a new segment: after the second
-      // one nothing needs the first segment any more.
-      for (int life = 0; life < 2; life++) {
-        cluster.node(1).stop();
-        cluster.node(2).stop();
-        cluster.node(1).resume();
-        cluster.node(2).resume();
-        cluster.node(1).awaitOpen();
-        cluster.leader();
-        String token = signIn(cluster.node(1), "root", "root");
-        for (int i = 0; i < 50; i++) {
-          assertThat(put(cluster.node(1), token, "back")).isEqualTo("OK");
-        }
-      }
-      Await.until(
-          "the logs no longer reach back",
-          LocalCluster.BOUND,
-          () ->
-              !cluster.node(1).logSegments().contains(first)
-                  && !cluster.node(2).logSegments().contains(second));
-      late.resume();
+  void usersReachAMemberWithASnapshot() {
+    try (var cluster = LocalCluster.started(directory, 1)) {
+      LocalCluster.Node first = cluster.node(1);
+      LocalCluster.Node late = cluster.spare();
+      var learner = MemberAddRequest.newBuilder().addPeerURLs(late.peerUrl()).setIsLearner(true);
+      long id = first.cluster().memberAdd(learner.build()).getMember().getID();
+      enable(first);
+      late.join();
       late.awaitOpen();
+      var root = with(signIn(first, "root", "root"), first.cluster());
+      var promotion = MemberPromoteRequest.newBuilder().setID(id).build();
+      Await.until(
+          "it is promoted", LocalCluster.BOUND, () -> root.memberPromote(promotion).hasHeader());
+      Await.until(
+          "it knows that", LocalCluster.BOUND, () -> !put(late, "", "k").contains("learner"));
       assertThat(put(late, "", "k")).isEqualTo(NOBODY);
       assertThat(get(late, signIn(late, "user", "user"), "k", true)).isEqualTo("OK");
       assertThat(

@@ -15,6 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -106,12 +108,16 @@ final class Departure implements Departures {
   /// Ends many streams gradually, after their connections were drained. In the first half of the
   /// time, clients connect elsewhere and still renew their leases here.
   static void spread(OpenStreams streams) {
+    spread(streams, System::nanoTime, LockSupport::parkNanos);
+  }
+
+  static void spread(OpenStreams streams, LongSupplier clock, LongConsumer pauseNanos) {
     long count = streams.size();
     long millis = Math.min((count - FEW_STREAMS) * SPREAD_MILLIS_PER_STREAM, MAX_SPREAD_MILLIS);
-    long deadline = deadlineAfter(millis);
+    long deadline = clock.getAsLong() + TimeUnit.MILLISECONDS.toNanos(millis);
     for (long left = millis; left > 0 && streams.size() > 0; ) {
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(SPREAD_MILLIS_PER_STREAM));
-      left = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
+      pauseNanos.accept(TimeUnit.MILLISECONDS.toNanos(SPREAD_MILLIS_PER_STREAM));
+      left = TimeUnit.NANOSECONDS.toMillis(deadline - clock.getAsLong());
       streams.endAllBut(2 * count * left / millis);
     }
   }

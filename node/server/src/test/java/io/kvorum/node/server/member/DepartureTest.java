@@ -9,9 +9,10 @@ import io.kvorum.node.transport.rpc.CallScope;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/// How a planned move ends streams. A slow machine can only end them later.
+/// How a planned move ends streams.
 final class DepartureTest {
   @Test
   void fewStreams_areNotSpread() {
@@ -24,7 +25,7 @@ final class DepartureTest {
 
     assertThat(ends).hasSize(1_000);
     for (int i = 0; i < ends.size(); i++) {
-      assertThat(ends.get(i)).isGreaterThanOrEqualTo(Duration.ofMillis(999L + i));
+      assertThat(ends.get(i)).isBetween(Duration.ofMillis(999L + i), Duration.ofMillis(1_020L + i));
     }
   }
 
@@ -32,14 +33,14 @@ final class DepartureTest {
     var memory = new ClientMemory(Machine.ofProcess(), 1 << 20);
     var streams = new OpenStreams();
     var ends = new ArrayList<Duration>();
-    long began = System.nanoTime();
+    var nanos = new AtomicLong();
     for (int i = 0; i < count; i++) {
       var _ =
           streams.registerResumable(
               CallScope.withoutCancellation(memory.own()),
-              _ -> ends.add(Duration.ofNanos(System.nanoTime() - began)));
+              _ -> ends.add(Duration.ofNanos(nanos.get())));
     }
-    Departure.spread(streams);
+    Departure.spread(streams, nanos::get, nanos::addAndGet);
     return ends;
   }
 }
