@@ -55,6 +55,13 @@
       <artifactId>jackson-dataformat-yaml</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- A member in the test's JVM needs it here. The testkit loads its other libraries apart. -->
+    <dependency>
+      <groupId>org.rocksdb</groupId>
+      <artifactId>rocksdbjni</artifactId>
+      <classifier>${rocksdb.classifier}</classifier>
+      <scope>runtime</scope>
+    </dependency>
     <!-- Argo CD's health checks are written in Lua. -->
     <dependency>
       <groupId>org.luaj</groupId>

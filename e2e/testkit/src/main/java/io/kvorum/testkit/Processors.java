@@ -1,33 +1,47 @@
 package io.kvorum.testkit;
 
+import java.lang.reflect.AnnotatedElement;
+import java.util.Optional;
+import java.util.OptionalInt;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.TestInstanceFactoryContext;
 import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
 
-/// Chooses how many CPUs the programs of a test with the tag `store` believe that they have.
+/// Reads what the programs of the current test run on, from its [Cpus] and [SharedJvm].
 ///
-/// With fewer than four, Raft and the clients share a thread. Both layouts ship, so both are tested
-/// on every machine. The hash of a class's name puts it into one of two halves. In the gate, one
-/// half has [#MANY] and the other [#FEW]. A soak swaps them.
+/// A class with the tag `store` that names no CPUs has [#FEW] in the gate and [#MANY] in a soak.
+/// Other classes have those of the machine.
 ///
 /// JUnit finds this extension by itself, so no test names it.
-public final class Processors implements BeforeAllCallback, TestInstancePreConstructCallback {
+public final class Processors
+    implements BeforeAllCallback, TestInstancePreConstructCallback, BeforeEachCallback {
   private static final int FEW = 2;
   private static final int MANY = 8;
 
+  private record Choice(OptionalInt cpus, boolean sharesJvm) {}
+
   /// Classes run side by side, and a test may start programs from threads of its own.
-  private static final InheritableThreadLocal<String> javaOption =
+  private static final InheritableThreadLocal<Choice> current =
       new InheritableThreadLocal<>() {
         @Override
-        protected String initialValue() {
-          return "";
+        protected Choice initialValue() {
+          return new Choice(OptionalInt.empty(), false);
         }
       };
 
-  /// The JVM's option for the programs of the current test. It is empty for other tags.
+  /// The JVM's option for the programs of the current test. It is empty if they need none.
   static String javaOption() {
-    return javaOption.get();
+    return current.get().cpus().isPresent() ? "-XX:ActiveProcessorCount=" + cpus() : "";
+  }
+
+  static int cpus() {
+    return current.get().cpus().orElse(Runtime.getRuntime().availableProcessors());
+  }
+
+  static boolean sharesJvm() {
+    return current.get().sharesJvm() && Effort.wanted() == Effort.GATE;
   }
 
   @Override
@@ -40,9 +54,27 @@ public final class Processors implements BeforeAllCallback, TestInstancePreConst
     choose(context);
   }
 
+  @Override
+  public void beforeEach(ExtensionContext context) {
+    choose(context);
+  }
+
   private static void choose(ExtensionContext context) {
-    boolean isEven = context.getRequiredTestClass().getSimpleName().hashCode() % 2 == 0;
-    int count = isEven ? Effort.choose(MANY, FEW) : Effort.choose(FEW, MANY);
-    javaOption.set(context.getTags().contains("store") ? "-XX:ActiveProcessorCount=" + count : "");
+    Class<?> test = context.getRequiredTestClass();
+    boolean sharesJvm =
+        context.getTestMethod().flatMap(Processors::sharing).or(() -> sharing(test)).orElse(false);
+    current.set(new Choice(cpusOf(test, context.getTags().contains("store")), sharesJvm));
+  }
+
+  private static OptionalInt cpusOf(Class<?> test, boolean isOfStore) {
+    Cpus named = test.getAnnotation(Cpus.class);
+    if (named != null) {
+      return OptionalInt.of(named.value());
+    }
+    return isOfStore ? OptionalInt.of(Effort.choose(FEW, MANY)) : OptionalInt.empty();
+  }
+
+  private static Optional<Boolean> sharing(AnnotatedElement test) {
+    return Optional.ofNullable(test.getAnnotation(SharedJvm.class)).map(SharedJvm::value);
   }
 }

@@ -83,6 +83,9 @@ public final class Program implements AutoCloseable {
     private Path directory = Path.of("").toAbsolutePath();
     private OutputStream outputCopy = OutputStream.nullOutputStream();
 
+    /// The words before the flags of a member that runs in this JVM; empty for a process.
+    private List<String> embedded = List.of();
+
     /// A class that is named by hand may start programs under any runner.
     private boolean mayStart =
         !Boolean.getBoolean("kvorum.unit") || System.getProperty("test") != null;
@@ -159,6 +162,9 @@ public final class Program implements AutoCloseable {
       if (!mayStart) {
         throw new AssertionError("only a class named *IT may start a program: " + command);
       }
+      if (!embedded.isEmpty()) {
+        return startEmbedded();
+      }
       needs(command.getFirst());
       var words = new ArrayList<>(List.of("env", "--default-signal=HUP,INT,QUIT", "--"));
       words.addAll(command);
@@ -177,6 +183,23 @@ public final class Program implements AutoCloseable {
           .merge(JAVA_OPTIONS, Processors.javaOption(), (own, cpus) -> cpus + " " + own);
       try {
         return new Program(String.join(" ", command), builder.start(), outputCopy);
+      } catch (IOException e) {
+        throw new UncheckedIOException("cannot start " + command, e);
+      }
+    }
+
+    private Program startEmbedded() {
+      if (!command.subList(0, embedded.size()).equals(embedded)
+          || environment.containsKey(JAVA_OPTIONS)) {
+        throw new AssertionError(
+            "a wrapper or an option of the JVM needs @SharedJvm(false): " + command);
+      }
+      List<String> flags = List.copyOf(command.subList(embedded.size(), command.size()));
+      try {
+        return new Program(
+            "member " + flags,
+            new EmbeddedProcess(flags, Map.copyOf(environment), Processors.cpus()),
+            outputCopy);
       } catch (IOException e) {
         throw new UncheckedIOException("cannot start " + command, e);
       }
@@ -265,6 +288,16 @@ public final class Program implements AutoCloseable {
     return command(ProjectRoot.find().resolve("kvorum").toString())
         .with(arguments)
         .environment("KVORUM_BUILD", "skip");
+  }
+
+  /// `kvorum node`, which runs in this JVM if the test has [SharedJvm].
+  public static Launch member() {
+    Launch launch = kvorum("node");
+    if (Processors.sharesJvm()) {
+      launch.embedded = launch.words();
+      launch.environment.clear();
+    }
+    return launch;
   }
 
   /// The program of the module under test, without an AOT cache. Maven assembles the launcher's

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.fail;
 import io.kvorum.suite.docs.KnownDifferences;
 import io.kvorum.suite.members.MemberCluster;
 import io.kvorum.suite.members.Product;
+import io.kvorum.testkit.Cpus;
 import io.kvorum.testkit.ProjectRoot;
 import io.kvorum.testkit.Seeds;
+import io.kvorum.testkit.SharedJvm;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -34,6 +36,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// `-Dseeds=5000` searches longer. Sequences that once failed are kept in `conformance/*.txt`.
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
 @Tag("store")
+@SharedJvm
+@Cpus(8)
 final class ConformanceIT {
 
   private static final int SEEDS = 40;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.suite.members.MemberCluster;
 import io.kvorum.suite.members.Product;
 import io.kvorum.testkit.Program;
+import io.kvorum.testkit.SharedJvm;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Runs Kubernetes' own storage tests on a member. The program is in `e2e/go/kubernetes`.
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("store")
+@SharedJvm
 final class KubernetesStorageIT {
 
   /// `TestStorage` calls 65 tests. It repeats 13 of them without `RangeStream`.

@@ -6,6 +6,7 @@ import io.kvorum.suite.history.StoreClient;
 import io.kvorum.suite.history.Workload;
 import io.kvorum.suite.members.MemberProcess;
 import io.kvorum.testkit.Await;
+import io.kvorum.testkit.Cpus;
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.LinkCondition;
 import java.nio.file.Files;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// that long.
 @Timeout(value = 24, unit = TimeUnit.HOURS)
 @Tag("store")
+@Cpus(8)
 final class FaultInjectionIT {
 
   private static final int CLIENTS = 8;

@@ -3,8 +3,10 @@ package io.kvorum.suite.gateway;
 import io.kvorum.suite.members.MemberCluster;
 import io.kvorum.suite.members.Product;
 import io.kvorum.testkit.Certificates;
+import io.kvorum.testkit.Cpus;
 import io.kvorum.testkit.Golden;
 import io.kvorum.testkit.ProjectRoot;
+import io.kvorum.testkit.SharedJvm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,6 +40,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// IDs and terms are masked.
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("store")
+@SharedJvm
+@Cpus(8)
 final class GatewayIT {
 
   private static final Path SCRIPTS =

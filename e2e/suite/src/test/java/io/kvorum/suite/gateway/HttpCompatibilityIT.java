@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.suite.members.MemberCluster;
 import io.kvorum.suite.members.Product;
 import io.kvorum.testkit.Seeds;
+import io.kvorum.testkit.SharedJvm;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// encoders.
 @Timeout(1_800)
 @Tag("store")
+@SharedJvm
 final class HttpCompatibilityIT {
 
   private static final int SEEDS = 150;

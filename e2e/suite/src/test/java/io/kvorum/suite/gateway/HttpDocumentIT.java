@@ -7,6 +7,7 @@ import io.kvorum.suite.docs.Page;
 import io.kvorum.suite.members.MemberCluster;
 import io.kvorum.suite.members.Product;
 import io.kvorum.testkit.Program;
+import io.kvorum.testkit.SharedJvm;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// output.
 @Timeout(600)
 @Tag("store")
+@SharedJvm
 final class HttpDocumentIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

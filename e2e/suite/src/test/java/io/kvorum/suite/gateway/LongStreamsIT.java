@@ -8,6 +8,7 @@ import io.kvorum.suite.members.MemberCluster;
 import io.kvorum.suite.members.Product;
 import io.kvorum.testkit.Http;
 import io.kvorum.testkit.Program;
+import io.kvorum.testkit.SharedJvm;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStreamReader;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests JSON API streams that are long, or that the client does not read.
 @Timeout(600)
 @Tag("store")
+@SharedJvm
 final class LongStreamsIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

@@ -6,6 +6,7 @@ import io.kvorum.suite.members.MemberCluster;
 import io.kvorum.suite.members.MemberProcess;
 import io.kvorum.suite.members.Product;
 import io.kvorum.testkit.Seeds;
+import io.kvorum.testkit.SharedJvm;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// request smuggling through a proxy.
 @Timeout(1_800)
 @Tag("store")
+@SharedJvm
 final class HttpFramingIT {
 
   private static final int SEEDS = 120;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Program;
+import io.kvorum.testkit.SharedJvm;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// A member accepts the same certificates on its ports as a real etcd does.
 @Timeout(600)
 @Tag("store")
+@SharedJvm
 final class AllowListsIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

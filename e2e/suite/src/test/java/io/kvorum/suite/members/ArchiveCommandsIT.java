@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kvorum.testkit.Program;
+import io.kvorum.testkit.SharedJvm;
 import io.kvorum.testkit.s3.S3Server;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// `ctl backup`, `backup verify` and `restore`, with real members, real etcd and an S3 server.
 @Timeout(1_200)
 @Tag("store")
+@SharedJvm
 final class ArchiveCommandsIT {
 
   private static final Duration BOUND = Duration.ofMinutes(5);

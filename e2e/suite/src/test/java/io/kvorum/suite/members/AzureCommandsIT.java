@@ -9,6 +9,7 @@ import com.sun.net.httpserver.HttpsServer;
 import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.ControlGroup;
 import io.kvorum.testkit.Program;
+import io.kvorum.testkit.SharedJvm;
 import io.kvorum.testkit.azure.AzureServer;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// `ctl` as a Job runs it for Azure: with a workload identity, and within a memory limit.
 @Timeout(1_200)
 @Tag("tools")
+@SharedJvm
 final class AzureCommandsIT {
 
   private static final Duration BOUND = Duration.ofMinutes(10);

@@ -7,6 +7,7 @@ import io.kvorum.node.proto.tenancy.TenancyGrpc;
 import io.kvorum.suite.history.StoreClient;
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Program;
+import io.kvorum.testkit.SharedJvm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// revisions, hashes and leases are preserved.
 @Timeout(900)
 @Tag("store")
+@SharedJvm
 final class BackupIT {
 
   private static final Duration BOUND = Duration.ofMinutes(3);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.suite.history.Workload;
 import io.kvorum.testkit.Await;
+import io.kvorum.testkit.Cpus;
 import io.kvorum.testkit.Effort;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// write appears, and each unanswered write is applied completely or not at all.
 @Timeout(value = 60, unit = java.util.concurrent.TimeUnit.MINUTES)
 @Tag("store")
+@Cpus(8)
 final class CrashIT {
 
   private static final int ROUNDS = Effort.choose(1, 4);

@@ -12,8 +12,10 @@ import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Certificates;
+import io.kvorum.testkit.Cpus;
 import io.kvorum.testkit.Program;
 import io.kvorum.testkit.ProjectRoot;
+import io.kvorum.testkit.SharedJvm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,6 +34,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// For users, roles and permissions, etcdctl sees no difference between Kvorum and etcd.
 @Timeout(600)
 @Tag("store")
+@SharedJvm
+@Cpus(8)
 final class EtcdctlAuthIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.Program;
 import io.kvorum.testkit.ProjectRoot;
+import io.kvorum.testkit.SharedJvm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// with and without TLS, and with and without authentication.
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @Tag("store")
+@SharedJvm
 final class EtcdctlIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.HttpRelay;
 import io.kvorum.testkit.Program;
+import io.kvorum.testkit.SharedJvm;
 import io.kvorum.testkit.gcs.GcsServer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// from the environment of the process, so only a test with processes can give them.
 @Timeout(1_200)
 @Tag("tools")
+@SharedJvm
 final class GcsCommandsIT {
 
   private static final Duration BOUND = Duration.ofMinutes(10);

@@ -40,6 +40,8 @@ import io.grpc.netty.GrpcSslContexts;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Certificates;
+import io.kvorum.testkit.Cpus;
+import io.kvorum.testkit.SharedJvm;
 import io.netty.handler.ssl.SslContext;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
@@ -66,6 +68,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Tests every call of jetcd, the Java client.
 @Timeout(600)
 @Tag("store")
+@SharedJvm
+@Cpus(8)
 final class JetcdIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

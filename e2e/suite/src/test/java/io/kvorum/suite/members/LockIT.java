@@ -3,7 +3,9 @@ package io.kvorum.suite.members;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.Await;
+import io.kvorum.testkit.Cpus;
 import io.kvorum.testkit.Program;
+import io.kvorum.testkit.SharedJvm;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,6 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 /// The lock and election services respond as etcd's do, and competing etcdctl processes take turns.
 @Timeout(600)
 @Tag("store")
+@SharedJvm
+@Cpus(8)
 final class LockIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

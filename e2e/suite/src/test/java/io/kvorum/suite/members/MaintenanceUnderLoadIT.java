@@ -10,6 +10,7 @@ import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Program;
+import io.kvorum.testkit.SharedJvm;
 import io.netty.handler.ssl.SslContext;
 import java.io.File;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Clients are not affected.
 @Timeout(value = 15, unit = java.util.concurrent.TimeUnit.MINUTES)
 @Tag("store")
+@SharedJvm
 final class MaintenanceUnderLoadIT {
 
   private static final int CLIENTS = 6;

@@ -36,7 +36,7 @@ public enum Product {
     return switch (this) {
       case ETCD -> Program.command("etcd");
       case OLD_ETCD -> Program.command("old-etcd");
-      case KVORUM -> Program.kvorum("node");
+      case KVORUM -> Program.member();
     };
   }
 

@@ -32,6 +32,7 @@ import io.kvorum.node.proto.mvcc.KeyValue;
 import io.kvorum.suite.history.StoreClient;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Http;
+import io.kvorum.testkit.SharedJvm;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -55,6 +56,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// see `ClusterSetup`.
 @Timeout(600)
 @Tag("store")
+@SharedJvm
 final class ProxyIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
@@ -394,6 +396,7 @@ final class ProxyIT {
   }
 
   @Test
+  @SharedJvm(false)
   void endpointsThatAreDown_areLeftOut_andWithoutAnyStreamsEnd() throws IOException {
     Path own = Files.createDirectory(directory.resolve("lone"));
     try (var lone = MemberCluster.plain(Product.KVORUM, own, 1, false);

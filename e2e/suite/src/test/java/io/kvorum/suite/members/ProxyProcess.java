@@ -58,8 +58,7 @@ public final class ProxyProcess implements AutoCloseable {
   void launch(String endpoints, String... more) {
     close();
     program =
-        Product.KVORUM
-            .member()
+        Program.kvorum("node")
             .in(directory)
             .environment("JDK_JAVA_OPTIONS", javaFlags)
             .with("grpc-proxy", "start", "--endpoints=" + endpoints, "--listen-addr=" + endpoint())

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.Program;
 import io.kvorum.testkit.ProjectRoot;
+import io.kvorum.testkit.SharedJvm;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Follows docs/run/migration-rollback.md, with TLS and a password.
 @Tag("tools")
+@SharedJvm
 final class RollbackToEtcdIT {
   @TempDir private Path directory;
 

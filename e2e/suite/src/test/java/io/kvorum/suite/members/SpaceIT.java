@@ -16,6 +16,7 @@ import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.suite.history.StoreClient;
 import io.kvorum.suite.history.Workload;
 import io.kvorum.testkit.Await;
+import io.kvorum.testkit.SharedJvm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// defragmentation, while the member keeps serving.
 @Timeout(600)
 @Tag("store")
+@SharedJvm
 final class SpaceIT {
 
   private static final int KEYS = 1_000;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Loopback;
 import io.kvorum.testkit.Program;
+import io.kvorum.testkit.SharedJvm;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// and recover.
 @Timeout(600)
 @Tag("store")
+@SharedJvm
 final class TcpGatewayIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
@@ -43,8 +45,7 @@ final class TcpGatewayIT {
 
   private Program gateway(String endpoints, String... more) {
     Program program =
-        Product.KVORUM
-            .member()
+        Program.kvorum("node")
             .in(directory)
             .with("gateway", "start", "--listen-addr=" + address + ":" + PORT)
             .with("--endpoints=" + endpoints)
@@ -219,8 +220,7 @@ final class TcpGatewayIT {
   @Test
   void gateway_refusesToLeadToItself() {
     Program.Result result =
-        Product.KVORUM
-            .member()
+        Program.kvorum("node")
             .in(directory)
             .with("gateway", "start", "--listen-addr=0.0.0.0:" + PORT)
             .with("--endpoints=localhost:" + PORT)

@@ -3,7 +3,7 @@ package io.kvorum.suite.members;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.suite.history.StoreClient;
-import io.kvorum.testkit.Effort;
+import io.kvorum.testkit.Cpus;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -11,43 +11,41 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/// Checks that members really have the threads that [io.kvorum.testkit.Processors] chooses. The
-/// name of this class gives it eight CPUs in the gate, and two in a soak.
+/// Checks that members really have the threads that the number of their CPUs calls for.
 @Tag("store")
+@Cpus(8)
 final class ThreadsIT {
   private static final Duration BOUND = Duration.ofMinutes(3);
   private static final Pattern LOOP = Pattern.compile("(?m)^\"(client-io|peer-io)-");
 
   @Test
-  void raftAndClients_shareAThreadOnlyWithFewCpus(@TempDir Path directory) throws Exception {
+  void raft_hasAThreadOfItsOwn_withTheCpusOfTheTest(@TempDir Path directory) throws Exception {
     try (var member = MemberProcess.named("infra0", directory, "localhost")) {
       member.start("infra0=" + member.peerUrl(), "new");
       member.awaitHealthy();
 
-      List<String> loops = loopsOf(member);
-      if (Effort.wanted() == Effort.GATE) {
-        assertThat(loops)
-            .containsExactlyInAnyOrder(
-                "peer-io", "client-io", "client-io", "client-io", "client-io");
-      } else {
-        assertThat(loops).containsExactly("client-io");
-      }
+      assertThat(loopsOf(member))
+          .containsExactlyInAnyOrder("peer-io", "client-io", "client-io", "client-io", "client-io");
     }
   }
 
-  @Test
-  void member_hasFourLoopsForClients_onALargeMachine(@TempDir Path directory) throws Exception {
+  @ParameterizedTest
+  @CsvSource({"2, client-io", "32, peer-io client-io client-io client-io client-io"})
+  void loops_followTheCpus_upToFourForClients(int cpus, String loops, @TempDir Path directory)
+      throws Exception {
     try (var member = MemberProcess.named("infra0", directory, "localhost")) {
       List<String> flags = member.flags("--", true, "infra0=" + member.peerUrl(), "new");
       member.start(
           member
               .launch()
-              .environment("KVORUM_JAVA_OPTS", "-XX:ActiveProcessorCount=32")
+              .environment("KVORUM_JAVA_OPTS", "-XX:ActiveProcessorCount=" + cpus)
               .with(flags.toArray(String[]::new)));
       member.awaitHealthy();
 
-      assertThat(loopsOf(member)).filteredOn("client-io"::equals).hasSize(4);
+      assertThat(loopsOf(member)).containsExactlyInAnyOrder(loops.split(" ", -1));
     }
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Http;
 import io.kvorum.testkit.Program;
+import io.kvorum.testkit.SharedJvm;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Each way to copy a store carries its keys of API v2, or fails.
 @Tag("store")
+@SharedJvm
 final class V2BackupIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

@@ -3,6 +3,7 @@ package io.kvorum.suite.members;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.Program;
+import io.kvorum.testkit.SharedJvm;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// `backup` of API v2 copies a stopped member's data, and the copy can replace that member.
 @Timeout(600)
 @Tag("store")
+@SharedJvm
 final class V2CopyIT {
 
   private static final Duration BOUND = Duration.ofMinutes(1);

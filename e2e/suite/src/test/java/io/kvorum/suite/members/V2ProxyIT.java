@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Program;
+import io.kvorum.testkit.SharedJvm;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// A surplus member becomes a proxy for the Kvorum or etcd members that registered in time.
 @Timeout(600)
 @Tag("store")
+@SharedJvm
 final class V2ProxyIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Program;
+import io.kvorum.testkit.SharedJvm;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// A connection ends with the CA or the revocation list that has admitted it, and no other does.
 @Timeout(600)
 @Tag("store")
+@SharedJvm
 final class WithdrawnTrustIT {
 
   private static final Duration BOUND = Duration.ofMinutes(1);

@@ -6,6 +6,7 @@ import io.kvorum.suite.members.MemberCluster;
 import io.kvorum.suite.members.Product;
 import io.kvorum.suite.v2.RecordingV2Client.Call;
 import io.kvorum.testkit.Seeds;
+import io.kvorum.testkit.SharedJvm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// to the same number.
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 @Tag("store")
+@SharedJvm
 final class V2IT {
 
   private static final int SEEDS = 20;
