@@ -2,6 +2,7 @@ package io.kvorum.node.datadir;
 
 import io.kvorum.node.config.ExitCode;
 import io.kvorum.node.config.StartFailure;
+import io.kvorum.node.config.Version;
 import io.kvorum.node.core.kv.apply.FeatureLevelException;
 import io.kvorum.node.core.kv.model.NewerFormatException;
 import io.kvorum.node.core.log.DamagedLogException;
@@ -60,7 +61,10 @@ public final class StopReasons {
       case StopReason.OtherHistory(Throwable cause) ->
           new StartFailure(ExitCode.OTHER_HISTORY, String.valueOf(cause.getMessage()));
       case StopReason.Newer(Throwable cause) ->
-          new StartFailure(ExitCode.NEWER_DATA, "a newer version is needed: " + cause.getMessage());
+          new StartFailure(
+              ExitCode.NEWER_DATA,
+              "a newer version is needed: %s (this member runs %s)"
+                  .formatted(cause.getMessage(), Version.product()));
       case StopReason.Defect(Throwable cause) -> ofDefect(cause);
     };
   }

@@ -4,6 +4,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.node.core.disk.DiskBudget.Disk;
 import io.kvorum.node.core.kv.apply.FeatureLevelException;
+import io.kvorum.node.core.kv.model.NewerFormatException;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.Snapshot;
 import io.kvorum.node.core.replica.Lineage;
@@ -178,6 +179,7 @@ public final class SnapshotFetch {
   /// Whether this binary is too old for its cluster, so that a retry would fail too.
   private static boolean isOfNewerProgram(Exception failure) {
     return failure instanceof FeatureLevelException
+        || failure instanceof NewerFormatException
         || (failure instanceof StoreFailure store
             && store.kind() == StoreFailure.Kind.NEWER_FORMAT);
   }
