@@ -21,6 +21,9 @@ public final class KubernetesClients {
 
   public static final String FIELD_MANAGER = "kvorum-operator";
 
+  /// All clients share it, because a new one inspects hundreds of classes to read a Pod.
+  private static final KubernetesSerialization JSON = serialization();
+
   private KubernetesClients() {}
 
   /// Creates a client that authenticates as kubectl does. It removes the client certificate from
@@ -40,7 +43,7 @@ public final class KubernetesClients {
     var builder =
         new KubernetesClientBuilder()
             .withConfig(config)
-            .withKubernetesSerialization(serialization())
+            .withKubernetesSerialization(JSON)
             .withHttpClientFactory(http);
     ClientCertificates.move(config, builder);
     return builder.build();
