@@ -195,7 +195,7 @@ public final class RunningMember implements Member {
       if (leads && leading != leadership.term()) {
         leading = leadership.term();
         LOG.info("{} became leader at term {}", self, leading);
-        local.lessor.lead(leadership.term(), System.nanoTime());
+        local.lessor.lead(leadership.term(), config.machine().nanos());
       } else if (!leads && leading != 0) {
         leading = 0;
         local.lessor.follow();

@@ -41,10 +41,6 @@ public final class RequestDecoding {
 
   private RequestDecoding() {}
 
-  public static ServerServiceDefinition of(ServerServiceDefinition service) {
-    return of(service, Machine.ofProcess());
-  }
-
   public static ServerServiceDefinition of(ServerServiceDefinition service, Machine machine) {
     var readable = ServerServiceDefinition.builder(service.getServiceDescriptor().getName());
     service.getMethods().forEach(method -> readable.addMethod(readable(method, machine)));

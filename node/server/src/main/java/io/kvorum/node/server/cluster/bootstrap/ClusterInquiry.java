@@ -41,8 +41,6 @@ final class ClusterInquiry {
   /// Only a join extends its wait. Elsewhere a long attempt would use up the time of the next one.
   private static final long LAST_JOIN_ATTEMPT_MILLIS = 24_000;
 
-  private static final Duration PAUSE = Duration.ofMillis(200);
-
   private final Bootstrap.Peers peers;
   private final InitialCluster cluster;
   private final Map<String, List<Url>> others;
@@ -56,12 +54,14 @@ final class ClusterInquiry {
   ///
   /// @param silence how long to wait while no answer decides anything
   /// @param objections how long to wait for a veto after the others agree
-  record Timeouts(Duration silence, Duration objections) {
+  /// @param pause between two calls to one member
+  record Timeouts(Duration silence, Duration objections, Duration pause) {
     /// Longer than a slow machine's first call, and than any later call to a live member.
     static final Timeouts USUAL =
         new Timeouts(
             CpuLimit.OF_PROCESS.stretch(Duration.ofSeconds(10)),
-            CpuLimit.OF_PROCESS.stretch(Duration.ofSeconds(2)));
+            CpuLimit.OF_PROCESS.stretch(Duration.ofSeconds(2)),
+            Duration.ofMillis(200));
   }
 
   /// What the answers are for.
@@ -97,7 +97,9 @@ final class ClusterInquiry {
   /// Asks until enough is known, or the time is up.
   Findings make(Timeouts timeouts) {
     others.forEach((name, urls) ->
-        Thread.ofVirtual().name("ask-" + name).start(() -> ask(name, Bootstrap.uris(urls))));
+        Thread.ofVirtual()
+            .name("ask-" + name)
+            .start(() -> ask(name, Bootstrap.uris(urls), timeouts.pause())));
     try {
       listen(timeouts);
     } catch (InterruptedException e) {
@@ -109,7 +111,7 @@ final class ClusterInquiry {
     return findings();
   }
 
-  private void ask(String name, List<URI> urls) {
+  private void ask(String name, List<URI> urls, Duration pause) {
     long attemptMillis = FIRST_ATTEMPT_MILLIS;
     while (!over) {
       Answer answer = peers.ask(urls, attemptMillis, each -> !isFromStranger(name, each));
@@ -124,7 +126,7 @@ final class ClusterInquiry {
       }
       long most = getsMoreTime ? LAST_JOIN_ATTEMPT_MILLIS : LAST_ATTEMPT_MILLIS;
       attemptMillis = Math.max(attemptMillis, Math.min(2 * attemptMillis, most));
-      LockSupport.parkNanos(PAUSE.toNanos());
+      LockSupport.parkNanos(pause.toNanos());
     }
   }
 

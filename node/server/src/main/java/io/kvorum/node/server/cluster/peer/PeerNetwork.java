@@ -137,7 +137,9 @@ public final class PeerNetwork {
             transport::conflictWith,
             () -> raft.leaderId() != 0,
             transport::onCall);
-    port.serve(ServerInterceptors.intercept(RequestDecoding.of(peers.bindService()), gate));
+    port.serve(
+        ServerInterceptors.intercept(
+            RequestDecoding.of(peers.bindService(), port.machine()), gate));
   }
 
   /// Sends keep-alives, and reconnects to silent peers. Call it each second, on the Raft loop.

@@ -98,6 +98,10 @@ public final class PeerPort implements AutoCloseable {
             "members", OpenFiles.ofProcess().share(), new ClientMemory(machine, held));
   }
 
+  Machine machine() {
+    return machine;
+  }
+
   /// One thread, shared with Raft.
   public EventLoopGroup loops() {
     return loops;

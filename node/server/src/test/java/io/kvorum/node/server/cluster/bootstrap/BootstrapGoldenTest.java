@@ -122,7 +122,8 @@ final class BootstrapGoldenTest {
                       new Peers(),
                       new UrlComparison(Scene::resolve, Duration.ZERO),
                       // Without a wait, the peer whose thread runs first would decide.
-                      new ClusterInquiry.Timeouts(Duration.ZERO, Duration.ofMinutes(1)),
+                      new ClusterInquiry.Timeouts(
+                          Duration.ZERO, Duration.ofMinutes(1), Duration.ofMillis(200)),
                       (_, self) -> "found=http://10.9.9.9:2380," + self.value())
                   .decide());
         }

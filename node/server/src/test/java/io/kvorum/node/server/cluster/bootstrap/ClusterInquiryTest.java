@@ -43,7 +43,9 @@ import org.junit.jupiter.api.Timeout;
 final class ClusterInquiryTest {
   private static final int PORT = 2380;
   private static final Duration BOUND = Duration.ofMinutes(2);
-  private static final Timeouts ENDLESS = new Timeouts(Duration.ofDays(1), Duration.ofMillis(100));
+  private static final Duration PAUSE = Duration.ofMillis(10);
+  private static final Timeouts ENDLESS =
+      new Timeouts(Duration.ofDays(1), Duration.ofMillis(100), PAUSE);
   private static final Purpose NEW_CLUSTER = new Purpose.NewCluster(7);
   private static final Answer KNOWN = known(7, "http://b:2380");
   private static final Answer SILENT = new Answer.Silent(List.of("no answer"), false, true);
@@ -88,7 +90,7 @@ final class ClusterInquiryTest {
 
   @Test
   void joiningMember_givesSlowCallsMoreTime_upToALimit() {
-    var expired = new Timeouts(Duration.ZERO, Duration.ZERO);
+    var expired = new Timeouts(Duration.ZERO, Duration.ZERO, PAUSE);
     Findings slow =
         inquire(new Purpose.Join(), expired, (_, millis) -> millis < 20_000 ? SILENT : KNOWN);
     Findings hanging = inquire(new Purpose.Join(), expired, (_, _) -> SILENT);
@@ -216,7 +218,7 @@ final class ClusterInquiryTest {
             return KNOWN;
           }
         };
-    var slow = new Timeouts(Duration.ofDays(1), BOUND);
+    var slow = new Timeouts(Duration.ofDays(1), BOUND, PAUSE);
     assertThat(
             new ClusterInquiry(
                     peers,
