@@ -221,7 +221,6 @@ final class PlannerSimulationTest {
 
   @TestFactory
   @Tag("slow")
-  @Tag("nightly")
   Stream<DynamicTest> plantedBugsAreFound() {
     return Stream.of(
             new Bug(
@@ -285,7 +284,6 @@ final class PlannerSimulationTest {
 
   @TestFactory
   @Tag("slow")
-  @Tag("nightly")
   Stream<DynamicTest> plantedBugsOfOrdinaryDaysAreFound() {
     return Stream.of(
             new Bug(

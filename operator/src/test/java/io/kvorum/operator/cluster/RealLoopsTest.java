@@ -382,7 +382,6 @@ final class RealLoopsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 401, 403, 409, 429, 500, 502, 503, 504})
-  @Tag("nightly")
   void anyRequestOfAnyPass_mayFailWithEachCode(int code) {
     failEachRequest(List.of(code));
   }

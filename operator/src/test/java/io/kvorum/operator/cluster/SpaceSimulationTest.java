@@ -41,7 +41,6 @@ final class SpaceSimulationTest {
 
   @TestFactory
   @Tag("slow")
-  @Tag("nightly")
   Stream<DynamicTest> plantedBugsAreFound() {
     return Stream.of(
         planted("nothing is compacted", SERVED, never(Step.Compact.class)),

@@ -79,7 +79,6 @@ final class SpecEditsTest {
 
   @TestFactory
   @Tag("slow")
-  @Tag("nightly")
   Stream<DynamicTest> everyField_isEditedAndPutBack() throws IOException {
     return tests(System.getProperty("field", ""));
   }

@@ -105,7 +105,6 @@ class CompareCommandIT {
   }
 
   @Test
-  @Tag("nightly")
   void theSlowerCases() throws Exception {
     Program.needs("strace");
     JsonNode results = compare(SYSTEMS, "--cases=second-user,neighbours,loaded,join,roll,healthy");

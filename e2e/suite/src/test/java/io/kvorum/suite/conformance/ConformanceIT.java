@@ -152,7 +152,6 @@ final class ConformanceIT {
   }
 
   @Test
-  @Tag("nightly")
   void generatedSequences_throughAProxy() {
     try (Contestant proxied = Contestant.start(Product.KVORUM, true)) {
       Seeds.forEach(

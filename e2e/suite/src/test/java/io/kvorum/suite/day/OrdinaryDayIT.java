@@ -66,7 +66,6 @@ final class OrdinaryDayIT {
   }
 
   @Test
-  @Tag("nightly")
   void auditedDay_hasALineForEveryRevision_andNoSecret(@TempDir Path directory) throws Exception {
     assertThat(Day.run(Product.KVORUM, SHORT.with(AuditCheck.FLAG), directory))
         .containsOnlyKeys(SHORT.phases());

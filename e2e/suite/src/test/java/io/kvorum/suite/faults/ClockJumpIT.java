@@ -25,7 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// A member's wall clock jumps by days, through libfaketime. Its monotonic clock goes on.
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("store")
-@Tag("nightly")
 final class ClockJumpIT {
   private static final String ROOT = "--user=root:secret";
 

@@ -45,7 +45,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Clients behind a load balancer leave a member that fails their calls, and nobody else is worse
-/// off. Only the nightly tests check how long that takes.
+/// off.
 ///
 /// It runs alone, because its leases live for seconds, and because a member is slow only by
 /// comparison with peers that have their CPU.
@@ -66,7 +66,6 @@ final class DegradedMemberIT {
     }
   }
 
-  @Tag("nightly")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void partition_costsLessThanTenSeconds(boolean ofLeader, @TempDir Path directory)
@@ -95,7 +94,6 @@ final class DegradedMemberIT {
   }
 
   @Test
-  @Tag("nightly")
   void waitingWrite_isRepeatedElsewhereBeforeItsTimeout(@TempDir Path directory)
       throws IOException {
     try (var cluster = new FaultyCluster(directory, 3);
@@ -118,7 +116,6 @@ final class DegradedMemberIT {
     }
   }
 
-  @Tag("nightly")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void memberWithSlowSyncs_keepsItsClients_andDoesNotLead(boolean led, @TempDir Path directory)
@@ -141,7 +138,6 @@ final class DegradedMemberIT {
   }
 
   @Test
-  @Tag("nightly")
   void distantFollower_staysReady(@TempDir Path directory) throws IOException {
     try (var cluster = new FaultyCluster(directory, 3)) {
       MemberProcess distant = cluster.start().follower();
@@ -155,7 +151,6 @@ final class DegradedMemberIT {
     }
   }
 
-  @Tag("nightly")
   @ParameterizedTest
   @CsvSource({"false, true, true", "false, false, true", "false, true, false", "true, true, true"})
   void memberThatLosesLargePackets_drainsItsClients(
@@ -181,7 +176,6 @@ final class DegradedMemberIT {
   }
 
   @Test
-  @Tag("nightly")
   void shortStallOfASlowMember_costsNoLock(@TempDir Path directory) throws IOException {
     try (var cluster = new FaultyCluster(directory, 3)) {
       MemberProcess degraded = cluster.start().follower();
@@ -199,7 +193,6 @@ final class DegradedMemberIT {
   }
 
   @Test
-  @Tag("nightly")
   void loneClientWithAPassword_keepsItsLeaseOnAHungDisk(@TempDir Path directory)
       throws IOException {
     try (var cluster = new FaultyCluster(directory, 3)) {
@@ -249,7 +242,6 @@ final class DegradedMemberIT {
   }
 
   @Test
-  @Tag("nightly")
   void loneClientWithAPassword_keepsItsLeaseBehindABlockedPort(@TempDir Path directory)
       throws IOException {
     try (var cluster = new FaultyCluster(directory, 3)) {
@@ -278,7 +270,6 @@ final class DegradedMemberIT {
   }
 
   @Test
-  @Tag("nightly")
   void needlessPassword_costsNoLease(@TempDir Path directory) throws IOException {
     try (var cluster = new FaultyCluster(directory, 3)) {
       MemberProcess degraded = cluster.start().follower();
@@ -304,7 +295,6 @@ final class DegradedMemberIT {
   }
 
   @Test
-  @Tag("nightly")
   void loneClientWithAPassword_keepsItsWatchInAPartition(@TempDir Path directory)
       throws IOException {
     try (var cluster = new FaultyCluster(directory, 3)) {
@@ -329,7 +319,6 @@ final class DegradedMemberIT {
   }
 
   @Test
-  @Tag("nightly")
   void staleAccounts_admitNoFormerRoot_andCostNoLease(@TempDir Path directory) throws IOException {
     try (var cluster = new FaultyCluster(directory, 3)) {
       MemberProcess degraded = cluster.start().follower();
@@ -378,7 +367,6 @@ final class DegradedMemberIT {
   }
 
   @Test
-  @Tag("nightly")
   void formerRoot_staysOutWhenAStaleMemberRecovers(@TempDir Path directory) throws IOException {
     try (var cluster = new FaultyCluster(directory, 3)) {
       MemberProcess degraded = cluster.start().follower();
@@ -418,7 +406,6 @@ final class DegradedMemberIT {
   }
 
   /// Such a client logs in at one member, and opens its stream at the next.
-  @Tag("nightly")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void clientsWithAPasswordAndTwoMembers_keepTheirLeases(boolean disables, @TempDir Path directory)
@@ -456,7 +443,6 @@ final class DegradedMemberIT {
   }
 
   @Test
-  @Tag("nightly")
   void slowMember_servesUsersWhoseRolesHaveJustChanged(@TempDir Path directory) throws IOException {
     try (var cluster = new FaultyCluster(directory, 3)) {
       MemberProcess degraded = cluster.start().follower();
@@ -502,7 +488,6 @@ final class DegradedMemberIT {
   }
 
   @Test
-  @Tag("nightly")
   void idleWatch_resumesAlthoughItsRevisionIsCompacted(@TempDir Path directory) throws IOException {
     try (var cluster = new FaultyCluster(directory, 3)) {
       MemberProcess degraded = cluster.start().follower();
@@ -527,7 +512,6 @@ final class DegradedMemberIT {
   }
 
   @Test
-  @Tag("nightly")
   void clientOfOnlyAMemberWithABlockedPort_keepsItsLock(@TempDir Path directory)
       throws IOException {
     try (var cluster = new FaultyCluster(directory, 3);
@@ -540,7 +524,6 @@ final class DegradedMemberIT {
   }
 
   /// All clients share an address. One of them knows only the member that is cut off.
-  @Tag("nightly")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void waitingLock_sitsOutOnlyAShortFault(boolean heals, @TempDir Path directory)
@@ -576,7 +559,6 @@ final class DegradedMemberIT {
   }
 
   @Test
-  @Tag("nightly")
   void lockCallThatIsEnded_leavesTheLockThatItsClientGotElsewhere(@TempDir Path directory)
       throws IOException {
     try (var cluster = new FaultyCluster(directory, 3);
@@ -601,7 +583,6 @@ final class DegradedMemberIT {
   }
 
   @Test
-  @Tag("nightly")
   void waiterBehindABlockedPort_doesNotBlockTheLockForever(@TempDir Path directory)
       throws IOException {
     try (var cluster = new FaultyCluster(directory, 3);
@@ -626,7 +607,6 @@ final class DegradedMemberIT {
   }
 
   @Test
-  @Tag("nightly")
   void waiterOnAStalledDisk_doesNotBlockTheLockForever(@TempDir Path directory) throws IOException {
     try (var cluster = new FaultyCluster(directory, 3);
         var other = new StoreClient(cluster.start().leader().endpoint())) {
@@ -652,7 +632,6 @@ final class DegradedMemberIT {
   }
 
   @Test
-  @Tag("nightly")
   void lostQuorum_drainsNoClient_andLetsProbesWait(@TempDir Path directory) throws IOException {
     try (var cluster = new FaultyCluster(directory, 3);
         var client = new SteadyGoClient(cluster.start().member(0).endpoint())) {
@@ -672,7 +651,6 @@ final class DegradedMemberIT {
   }
 
   @Test
-  @Tag("nightly")
   void clientOfAllMembers_losesNothing(@TempDir Path directory) throws IOException {
     try (var cluster = new FaultyCluster(directory, 3)) {
       MemberProcess degraded = cluster.start().follower();

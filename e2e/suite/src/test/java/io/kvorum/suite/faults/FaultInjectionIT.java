@@ -114,7 +114,6 @@ final class FaultInjectionIT {
   /// The checker must detect stale reads. A client reads serializably from a member that is cut
   /// off, and records those reads as linearizable.
   @Test
-  @Tag("nightly")
   void staleReads_ofAMemberThatIsCutOff_areRejectedByTheChecker() throws Exception {
     try (var cluster = new FaultyCluster(directory, 3).start()) {
       MemberProcess behind = cluster.follower();

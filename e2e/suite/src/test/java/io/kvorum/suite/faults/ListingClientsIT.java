@@ -90,7 +90,6 @@ final class ListingClientsIT {
   }
 
   /// Two of five are a zone. gRPC repeats a refused call only once, and it may meet both of them.
-  @Tag("nightly")
   @ParameterizedTest
   @ValueSource(ints = {3, 5})
   void partition(int size) throws Exception {
@@ -106,7 +105,6 @@ final class ListingClientsIT {
   }
 
   @Test
-  @Tag("nightly")
   void stalledDisk() throws Exception {
     FaultyCluster cluster = cluster(3).start();
     MemberProcess stalled = cluster.member(0);
@@ -128,7 +126,6 @@ final class ListingClientsIT {
 
   /// Each etcdctl logs in at one member, and sends that token to the next.
   @Test
-  @Tag("nightly")
   void partition_withPasswords() throws Exception {
     FaultyCluster cluster = cluster(3).start();
     String root = "--user=root:secret";
@@ -147,7 +144,6 @@ final class ListingClientsIT {
 
   /// The member has missed the user. A login that waited for it would outlast the five seconds.
   @Test
-  @Tag("nightly")
   void stalledDisk_withANewPassword() throws Exception {
     FaultyCluster cluster = cluster(3).start();
     MemberProcess stalled = cluster.member(0);
@@ -165,7 +161,6 @@ final class ListingClientsIT {
   }
 
   @Test
-  @Tag("nightly")
   void stalledDisk_withTls() throws Exception {
     var certificates = new Certificates(directory);
     var cluster = MemberCluster.withTls(Product.KVORUM, directory, 3, certificates);

@@ -25,7 +25,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// It runs alone: the renewals need most of two cores.
 @Isolated
 @Tag("store")
-@Tag("nightly")
 final class ManyLeasesIT {
   private static final Duration BOUND = Duration.ofMinutes(10);
 

@@ -25,7 +25,6 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @Tag("store")
-@Tag("nightly")
 final class MovedClientsIT {
   private static final int CLIENTS = Integer.getInteger("suite.clients", 120);
 

@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -79,7 +78,6 @@ abstract class StockClientScenarios {
 
   /// What the operator does on purpose, and a crash. A soak or `-Dseed=N` adds random faults.
   @Test
-  @Tag("nightly")
   final void history_underPlannedWorkAndFaults_isLinearizable(@TempDir Path directory)
       throws Exception {
     try (var cluster = new FaultyCluster(directory, 3).start();

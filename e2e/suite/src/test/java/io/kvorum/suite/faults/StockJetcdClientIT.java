@@ -7,7 +7,6 @@ import org.junit.jupiter.api.Tag;
 
 /// The scenarios with jetcd.
 @Tag("store")
-@Tag("nightly")
 final class StockJetcdClientIT extends StockClientScenarios {
 
   @Override

@@ -44,7 +44,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// the same data.
 @Timeout(value = 90, unit = TimeUnit.MINUTES)
 @Tag("store")
-@Tag("nightly")
 final class AttackUnderLoadIT {
 
   /// Of each of the two attacks.

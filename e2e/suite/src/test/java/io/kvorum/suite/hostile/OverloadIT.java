@@ -318,7 +318,6 @@ final class OverloadIT {
 
   @ParameterizedTest
   @CsvSource({"'', 60", "/, 60|.*the proxy has no memory.*"})
-  @Tag("nightly")
   void largeLists_doNotEndAProxy(String namespace, String outcomes) throws Exception {
     try (var pod = new Pod(256);
         var proxy =
@@ -359,7 +358,6 @@ final class OverloadIT {
   }
 
   @Test
-  @Tag("nightly")
   void manySmallPuts_waitForEachOther() throws Exception {
     try (var pod = new Pod(512)) {
       var kv = KVGrpc.newFutureStub(pod.channel);
@@ -387,7 +385,6 @@ final class OverloadIT {
   }
 
   @Test
-  @Tag("nightly")
   void largePageOfKubernetes_isServed() throws Exception {
     try (var pod = new Pod(2_048)) {
       pod.fill(Demand.LARGE, 10_000, 15_000);
@@ -398,7 +395,6 @@ final class OverloadIT {
   }
 
   @Test
-  @Tag("nightly")
   void manyLeases_fitInLittleMemory() throws Exception {
     try (var pod = new Pod(512)) {
       var leases = LeaseGrpc.newFutureStub(pod.channel);
@@ -427,7 +423,6 @@ final class OverloadIT {
   /// Crowds of every protocol and pace come and go, while a polite client works.
   @ParameterizedTest
   @MethodSource("limits")
-  @Tag("nightly")
   void anyMixOfClients_endsNothing_andRejectsNoPoliteCall(int megabytes) throws Exception {
     long seed = Long.getLong("seed", Effort.wanted() == Effort.SOAK ? System.nanoTime() : 1);
     RandomGenerator random = new SplittableRandom(seed);

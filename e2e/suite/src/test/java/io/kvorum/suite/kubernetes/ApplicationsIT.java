@@ -55,7 +55,6 @@ final class ApplicationsIT {
   }
 
   @Test
-  @Tag("nightly")
   void twoApiServers_shareACluster_andOneThatIsFullStopsNoOther() throws Exception {
     try (var red = kubernetes.withNamespace("red");
         var blue = kubernetes.withNamespace("blue")) {
@@ -113,7 +112,6 @@ final class ApplicationsIT {
 
   /// It fills its cache with one page of up to 10,000 objects, here larger than a member's heap.
   @Test
-  @Tag("nightly")
   void apiServerWithLargeSecrets_restarts_andServesWatches() throws Exception {
     int secrets = Integer.getInteger("suite.secrets", 1_000);
     kubernetes.applyCluster("large", "");

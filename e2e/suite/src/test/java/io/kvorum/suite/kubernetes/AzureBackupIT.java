@@ -10,7 +10,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// Backups and a restore on Azurite, with an account key and a SAS token.
 @ExtendWith(SharedKubernetes.class)
 @Tag("kubernetes")
-@Tag("nightly")
 final class AzureBackupIT extends CloudBackupScenario {
 
   private final AzureServer azure;

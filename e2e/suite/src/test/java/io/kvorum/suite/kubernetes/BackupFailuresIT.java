@@ -159,7 +159,6 @@ final class BackupFailuresIT {
   }
 
   @Test
-  @Tag("nightly")
   void fileOfStockEtcd_isRestored_thoughOperatorAndJobAreKilled(@TempDir Path directory)
       throws IOException {
     Path file = Files.createDirectory(s3.createBucket("moved").resolve("prod")).resolve("etcd.db");

@@ -101,7 +101,6 @@ final class CertificatesIT {
   }
 
   @Test
-  @Tag("nightly")
   void membersBeginToEncrypt_andKeepWhatWorks() throws Exception {
     form("plain", "tls: {peer: {source: None}}");
     try (var client = new StoreClient(kubernetes.endpoints("plain").getFirst())) {
@@ -167,7 +166,6 @@ final class CertificatesIT {
   }
 
   @Test
-  @Tag("nightly")
   void members_haveAuthoritiesOfClients_onlyWhileTheyAskForCertificates() {
     String clientAuth = "{\"tls\":{\"client\":{\"clientAuth\":\"%s\"}}}";
     form("own", "tls: {client: {source: Operator, clientAuth: None}}");
@@ -198,7 +196,6 @@ final class CertificatesIT {
         "engine: Kvorum",
         "engine: Etcd, version: v3.6.18, image: {repository: quay.io/coreos/etcd, command: [etcd]}"
       })
-  @Tag("nightly")
   void operatorAsSource_encryptsClients_byAnAuthorityThatCanBeReplaced(
       String image, @TempDir Path directory) throws IOException {
     if (image.contains("etcd")) {

@@ -22,7 +22,6 @@ import org.junit.jupiter.api.Timeout;
 @AnyKubernetes
 @Disruptive
 @Tag("kubernetes")
-@Tag("nightly")
 final class ChaosIT {
   private static final boolean SOAKS = Effort.wanted() == Effort.SOAK;
   private static final Duration BOUND = ClusterFixture.SETTLES;

@@ -13,7 +13,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("kubernetes")
 final class ClusterConsoleIT {
   @Test
-  @Tag("nightly")
   void cluster_isWatchedAndActedOn(LocalKubernetes kubernetes) {
     String values =
         """

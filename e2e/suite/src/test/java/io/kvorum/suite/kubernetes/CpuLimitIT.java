@@ -18,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// The operator, the members and the Jobs each get a tenth of a CPU, as from a LimitRange. They are
 /// slow, but nothing is given up or restarted.
 @Tag("kubernetes")
-@Tag("nightly")
 final class CpuLimitIT {
 
   private static final List<String> CLUSTERS = List.of("plain", "secure");

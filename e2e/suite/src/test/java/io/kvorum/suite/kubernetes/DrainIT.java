@@ -16,7 +16,6 @@ final class DrainIT {
   private static final Duration BOUND = ClusterFixture.SETTLES;
 
   @Test
-  @Tag("nightly")
   void nodeOfAMemberThatCannotBeSpared_isDrained(Kubernetes kubernetes) {
     for (int replicas = 1; replicas <= 2; replicas++) {
       kubernetes.applyCluster("drained", "replicas: " + replicas);

@@ -40,13 +40,11 @@ final class FullStoreIT {
   }
 
   @Test
-  @Tag("nightly")
   void kvorum_freesItsSpace() {
     fill("", "32Mi");
   }
 
   @Test
-  @Tag("nightly")
   void upstreamEtcd_isCompactedAndDefragmented() {
     kubernetes.needsUpstreamEtcd();
     fill(

@@ -8,7 +8,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /// Backups and a restore on fake-gcs-server, with the keys of service accounts.
 @ExtendWith(SharedKubernetes.class)
 @Tag("kubernetes")
-@Tag("nightly")
 final class GcsBackupIT extends CloudBackupScenario {
 
   private final GcsServer gcs;

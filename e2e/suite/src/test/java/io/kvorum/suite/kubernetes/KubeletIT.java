@@ -179,9 +179,7 @@ final class KubeletIT {
     }
   }
 
-  /// Nightly, because it starts s3proxy and several JVMs.
   @Test
-  @Tag("nightly")
   void ctlInAMember_backsUpToTheBucket_withAnyKeys_unlessItNamesAnEndpoint(@TempDir Path directory)
       throws IOException {
     deploy(

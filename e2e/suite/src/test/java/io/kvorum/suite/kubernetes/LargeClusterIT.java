@@ -49,7 +49,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// The life of a large cluster under the operator, with enforced memory limits. A client writes and
 /// compacts throughout. It needs about six times `-Dsuite.megabytes` of disk.
 @Tag("kubernetes")
-@Tag("nightly")
 final class LargeClusterIT {
   private static final int MEGABYTES = Integer.getInteger("suite.megabytes", 200);
   private static final String MEMORY = System.getProperty("suite.memory", "1Gi");

@@ -11,7 +11,6 @@ import org.junit.jupiter.api.Test;
 @AnyKubernetes
 @Disruptive
 @Tag("kubernetes")
-@Tag("nightly")
 final class LifecycleIT {
 
   private static final String MANIFEST =

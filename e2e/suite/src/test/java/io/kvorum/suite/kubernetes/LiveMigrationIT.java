@@ -172,7 +172,6 @@ final class LiveMigrationIT {
   }
 
   @Test
-  @Tag("nightly")
   void lostAgents_leaveOneSideThatTakesWrites_andOneHolderOfALock() throws Exception {
     Program.needs("etcd");
     try (var etcd = new EtcdServer(directory);
@@ -387,7 +386,6 @@ final class LiveMigrationIT {
   }
 
   @Test
-  @Tag("nightly")
   void standby_startsOverAfterACompaction_andIsPromotedWithoutItsSource() throws Exception {
     Program.needs("etcd");
     long last;

@@ -17,7 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// migrates again.
 @Disruptive
 @Tag("kubernetes")
-@Tag("nightly")
 final class MigrationRollbackIT {
   private final LocalKubernetes kubernetes;
   private final BackupFixture trial;

@@ -9,7 +9,6 @@ import org.junit.jupiter.api.Test;
 /// Volumes that follow their Pods to any node, as a cloud's disks do.
 @Disruptive
 @Tag("kubernetes")
-@Tag("nightly")
 final class NetworkVolumeIT {
 
   private static final String MANIFEST =

@@ -28,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// One operator looks after many clusters of [FakeMembers] within the chart's memory limit. The
 /// test prints what that costs, and asserts no time. `-Dclusters=N` sets how many.
 @Tag("kubernetes")
-@Tag("nightly")
 final class OperatorLoadIT {
   private static final int CLUSTERS = Integer.getInteger("clusters", Effort.choose(20, 200));
   private static final int UNREACHABLE = Math.ceilDiv(CLUSTERS, 10);

@@ -13,7 +13,6 @@ import org.junit.jupiter.api.Test;
 /// how often.
 @Disruptive
 @Tag("kubernetes")
-@Tag("nightly")
 final class OperatorStopsIT {
   private static final int STOPS = Integer.getInteger("stops", 50);
   private static final List<String> CLUSTERS = List.of("a", "b", "c");

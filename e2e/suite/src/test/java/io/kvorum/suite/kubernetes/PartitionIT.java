@@ -29,7 +29,6 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @ExtendWith(SharedKubernetes.class)
 @Tag("kubernetes")
-@Tag("nightly")
 final class PartitionIT {
   private static final List<String> MEMBERS = List.of("demo-1", "demo-2", "demo-3");
   private static final String SPEC =

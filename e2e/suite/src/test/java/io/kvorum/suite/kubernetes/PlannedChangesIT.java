@@ -19,7 +19,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(SharedKubernetes.class)
 @AnyKubernetes
 @Tag("kubernetes")
-@Tag("nightly")
 final class PlannedChangesIT {
 
   private static final Duration BOUND = ClusterFixture.SETTLES;

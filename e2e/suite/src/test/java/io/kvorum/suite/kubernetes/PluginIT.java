@@ -39,7 +39,6 @@ final class PluginIT {
   }
 
   @Test
-  @Tag("nightly")
   void cluster_isPlannedShownAndActedOn(@TempDir Path directory) throws IOException {
     requirePlanComesTrue("replicas: 1", "1 of 1");
     String labelled = "replicas: 2, podTemplate: {metadata: {labels: {team: a}}}";

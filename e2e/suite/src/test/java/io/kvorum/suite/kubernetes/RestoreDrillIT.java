@@ -18,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// forks.md. [GuidesIT] runs the ordinary drill.
 @ExtendWith(SharedKubernetes.class)
 @Tag("kubernetes")
-@Tag("nightly")
 final class RestoreDrillIT {
   private final LocalKubernetes kubernetes;
   private final BackupFixture trial;

@@ -40,7 +40,6 @@ final class RestoreInPlaceIT {
   }
 
   @Test
-  @Tag("nightly")
   void badDeletion_isUndoneInPlace_andThatIsUndoneAgain() throws Exception {
     kubernetes.applyCluster("live", "storage: {size: 1Gi, retention: {whenDeleted: Delete}}");
     kubernetes.awaitSettled("live", 3, BOUND);
@@ -121,7 +120,6 @@ final class RestoreInPlaceIT {
   }
 
   @Test
-  @Tag("nightly")
   void oneManifest_isRightOnTheFirstDay_andAfterEachDisaster() throws Exception {
     try (S3Server s3 = new S3Server(directory)) {
       trial.applyCredentials(S3Server.SECRET_KEY);
@@ -173,7 +171,6 @@ final class RestoreInPlaceIT {
   }
 
   @Test
-  @Tag("nightly")
   void backupTool_bringsEverythingBack_volumesLast_andThenElsewhere() throws IOException {
     kubernetes.applyCluster("tool", "replicas: 2, storage: {size: 1Gi, existingVolumes: Adopt}");
     try (var store = new StoreContents(kubernetes.awaitEndpoints("tool", 2).getFirst())) {
@@ -252,7 +249,6 @@ final class RestoreInPlaceIT {
   }
 
   @Test
-  @Tag("nightly")
   void upstreamEtcd_isRestoredAndRecovered() {
     kubernetes.needsUpstreamEtcd();
     String destination = BackupFixture.claim(kubernetes, "of-etcd");

@@ -24,7 +24,6 @@ import org.junit.jupiter.api.Test;
 /// Drains, damaged data and a new StorageClass need no person.
 @Disruptive
 @Tag("kubernetes")
-@Tag("nightly")
 final class RoutineFaultsIT {
   private static final String NAME = "days";
   private final LocalKubernetes kubernetes;

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /// The operator's main job, short enough for the gate: real members scale from 3 to 5 to 3, and one
-/// is replaced, while clients write. [LifecycleIT] and [PlatformDayIT] add faults at night.
+/// is replaced, while clients write. [LifecycleIT] and [PlatformDayIT] add faults.
 @ExtendWith(SharedKubernetes.class)
 @Tag("kubernetes")
 final class ScalingIT {

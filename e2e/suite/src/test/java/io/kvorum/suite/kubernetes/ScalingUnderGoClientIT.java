@@ -17,7 +17,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 @ExtendWith(SharedKubernetes.class)
 @Tag("kubernetes")
-@Tag("nightly")
 final class ScalingUnderGoClientIT {
 
   private static final int ROUNDS = Integer.getInteger("suite.scalings", 1);

@@ -31,7 +31,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Order(3) // It waits for minutes: no run shall end with it alone.
 @ExtendWith(SharedKubernetes.class)
 @Tag("kubernetes")
-@Tag("nightly")
 final class ScheduledBackupIT {
 
   private static final boolean SOAK = Effort.wanted() == Effort.SOAK;

@@ -24,7 +24,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /// are. `-Dseed=N` chooses other moments.
 @ExtendWith(SharedKubernetes.class)
 @Tag("kubernetes")
-@Tag("nightly")
 final class StatusLossIT {
 
   private static final Duration BOUND = ClusterFixture.SETTLES;

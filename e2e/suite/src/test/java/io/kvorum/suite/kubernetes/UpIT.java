@@ -83,9 +83,7 @@ final class UpIT {
     }
   }
 
-  /// Nightly, because it starts another Kubernetes.
   @Test
-  @Tag("nightly")
   void up_endsQuietly_ifItIsInterruptedHalfWay(@TempDir Path directory) {
     KubernetesTools.directory();
     try (Program up = Program.kvorum("up", "--state-dir=" + directory.resolve("state")).start()) {

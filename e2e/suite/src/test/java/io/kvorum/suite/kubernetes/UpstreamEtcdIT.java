@@ -11,7 +11,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(SharedKubernetes.class)
 @AnyKubernetes
 @Tag("kubernetes")
-@Tag("nightly")
 final class UpstreamEtcdIT {
 
   private static final String MANIFEST =

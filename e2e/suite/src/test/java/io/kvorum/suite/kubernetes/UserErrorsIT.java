@@ -120,7 +120,6 @@ final class UserErrorsIT {
   }
 
   @Test
-  @Tag("nightly")
   void claimOfTheOnlyMember_isDeleted_andThePodTemplateEdited() {
     form("solo", 1, "");
     kubernetes.kubectl("delete", "pvc", "solo-1", "--wait=false");
@@ -131,7 +130,6 @@ final class UserErrorsIT {
   }
 
   @Test
-  @Tag("nightly")
   void claimsOfAllMembers_arePruned() {
     form("pruned", 3, "");
     assertThat(kubernetes.kubectl("get", "pvc", "-l", "app.kubernetes.io/instance=pruned"))
@@ -169,7 +167,6 @@ final class UserErrorsIT {
   }
 
   @Test
-  @Tag("nightly")
   void editsThatKubernetesRejects_areToldAndTakenBack() {
     kubernetes.apply(classWithoutGrowth("fixed"));
     form("edited", 1, ", storageClassName: fixed");
@@ -219,7 +216,6 @@ final class UserErrorsIT {
   }
 
   @Test
-  @Tag("nightly")
   void labelsThatAreTakenOff_comeBack() {
     form("bare", 1, "");
     String uid = kubernetes.pod("bare-1").at("/metadata/uid").asText();
@@ -258,7 +254,6 @@ final class UserErrorsIT {
   }
 
   @Test
-  @Tag("nightly")
   void fullQuota_isTold_andLetsPodsBeRenewed() {
     form("capped", 1, "");
     Kubernetes.await(
@@ -283,7 +278,6 @@ final class UserErrorsIT {
   }
 
   @Test
-  @Tag("nightly")
   void editOutsideTheWindows_waits_butARepairDoesNot() {
     form("weekly", 1, "");
     String day =
@@ -306,7 +300,6 @@ final class UserErrorsIT {
   }
 
   @Test
-  @Tag("nightly")
   void sidecarThatCannotStart_reachesOneMemberOnly() {
     form("sidecar", 2, "");
     String containers = "{\"podTemplate\":{\"spec\":{\"containers\":[{\"name\":\"%s\",%s}]}}}";
@@ -329,7 +322,6 @@ final class UserErrorsIT {
   }
 
   @Test
-  @Tag("nightly")
   void whatBelongsToOthers_isLeftAlone() {
     kubernetes.apply(
         """
@@ -371,7 +363,6 @@ final class UserErrorsIT {
     "budget, pdb, budget, create pdb budget --selector=app=shop --min-available=1",
     "map, configmap, map-bootstrap, create configmap map-bootstrap --from-literal=a=b"
   })
-  @Tag("nightly")
   void objectOfAnother_outlivesTheClusterOfItsName(
       String cluster, String kind, String name, String command) {
     kubernetes.kubectl(command.split(" ", -1));
@@ -409,7 +400,6 @@ final class UserErrorsIT {
 
   /// The first member's Pod names no other member that it could ask who it is.
   @Test
-  @Tag("nightly")
   void dataOfMembers_isWiped() {
     form("wiped", 3, "");
     kubernetes.patch("wiped", "{\"failurePolicy\":{\"replaceAfter\":\"1h\"}}");
@@ -426,7 +416,6 @@ final class UserErrorsIT {
   }
 
   @Test
-  @Tag("nightly")
   void edit_thatFitsNoNode_costsNoVolume() {
     form("picky", 3, "");
     kubernetes.patch(
@@ -446,7 +435,6 @@ final class UserErrorsIT {
   }
 
   @Test
-  @Tag("nightly")
   void clusterThatWakes_keepsItsMembers() {
     form("sleepy", 3, "");
     kubernetes.patch("sleepy", "{\"replicas\":0,\"failurePolicy\":{\"replaceAfter\":\"1s\"}}");

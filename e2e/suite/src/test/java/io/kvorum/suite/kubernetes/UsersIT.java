@@ -108,7 +108,6 @@ final class UsersIT {
 
   @ParameterizedTest
   @MethodSource("setUps")
-  @Tag("nightly")
   void clusterWithUsers_isScaledHealedUpgradedAndSaved(
       String engine, String clientAuth, String type) throws IOException {
     boolean isEtcd = engine.equals("Etcd");
@@ -324,7 +323,6 @@ final class UsersIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"Kvorum", "Etcd"})
-  @Tag("nightly")
   void restore_neverAcceptsARevokedPassword_notEvenAtThePodsAddress(String engine)
       throws IOException {
     applyPassword("chart", "first");
@@ -500,7 +498,6 @@ final class UsersIT {
   }
 
   @Test
-  @Tag("nightly")
   void manyUsers_becomeReady_andThenCostOnlyReads() throws Exception {
     int count = Integer.getInteger("suite.users.count", Effort.choose(20, 500));
     trial.applyCluster("many", "auth: {}");

@@ -22,7 +22,6 @@ import org.junit.jupiter.api.parallel.Isolated;
 @AnyKubernetes
 @Isolated
 @Tag("kubernetes")
-@Tag("nightly")
 final class YearIT {
   private static final int MINUTES =
       Integer.getInteger("suite.year.minutes", Effort.choose(1, 120));

@@ -100,7 +100,6 @@ final class ArchiveCommandsIT {
   }
 
   @Test
-  @Tag("nightly")
   void etcd_goesIntoABucket_andComesBackAsEitherProduct() throws Exception {
     try (var s3 = new S3Server(dir("s3"));
         var from = new MemberCluster(Product.ETCD, dir("from"), 1).start();
@@ -133,7 +132,6 @@ final class ArchiveCommandsIT {
   }
 
   @Test
-  @Tag("nightly")
   void etcd_isVerified_afterEachBump() throws Exception {
     String uri = directory.resolve("archive").toString();
     JsonNode saved;

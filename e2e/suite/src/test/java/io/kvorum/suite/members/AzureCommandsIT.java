@@ -104,7 +104,6 @@ final class AzureCommandsIT {
   }
 
   @Test
-  @Tag("nightly")
   void gigabyte_isSavedAndRestored_withinAJobsMemory() throws Exception {
     try (var azure = new AzureServer(directory.resolve("azure"));
         var from =

@@ -106,7 +106,6 @@ final class BackupIT {
   /// More keys than a page of anything: their backup has three levels of pages from some 100,000
   /// on, and its maker no more memory than before.
   @Test
-  @Tag("nightly")
   void manyKeys_restoreIntoEtcd() throws IOException {
     Path backup = directory.resolve("backup.db");
     long revision;

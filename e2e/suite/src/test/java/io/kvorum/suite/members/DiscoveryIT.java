@@ -33,7 +33,6 @@ final class DiscoveryIT {
 
   @ParameterizedTest
   @EnumSource(names = {"ETCD", "KVORUM"})
-  @Tag("nightly")
   void newMembersFormACluster_oneMoreIsTooMany(Product product) throws Exception {
     Product host = product == Product.KVORUM ? Product.OLD_ETCD : Product.KVORUM;
     Path service = Files.createDirectory(directory.resolve("service"));

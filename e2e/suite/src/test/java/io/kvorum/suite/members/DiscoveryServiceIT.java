@@ -32,7 +32,6 @@ final class DiscoveryServiceIT {
 
   @ParameterizedTest
   @EnumSource(names = {"ETCD", "KVORUM"})
-  @Tag("nightly")
   void newMembersFormACluster_oneMoreIsTooMany(Product product) throws Exception {
     var members = new ArrayList<MemberProcess>();
     try (MemberCluster store = store(other(product));

@@ -21,7 +21,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// fourth member is added and then removed, after which its process exits by itself.
 @Timeout(600)
 @Tag("store")
-@Tag("nightly")
 final class ManualBootstrapIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

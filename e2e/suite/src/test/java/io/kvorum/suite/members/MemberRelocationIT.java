@@ -21,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// is replaced. No acknowledged write is lost, and no read is stale.
 @Timeout(600)
 @Tag("store")
-@Tag("nightly")
 final class MemberRelocationIT {
 
   private static final int CLIENTS = 4;

@@ -107,7 +107,6 @@ final class MetricValuesIT {
   }
 
   @Test
-  @Tag("nightly")
   void values_followThoseOfEtcd(@TempDir Path etcdDirectory, @TempDir Path ourDirectory)
       throws IOException {
     List<Rule> rules = rules();

@@ -135,7 +135,6 @@ final class MixedDirectoriesIT {
   }
 
   @Test
-  @Tag("nightly")
   @Timeout(7_200)
   void anyMix_servesOneHistory_andDestroysNothing() {
     prepareAllKinds();

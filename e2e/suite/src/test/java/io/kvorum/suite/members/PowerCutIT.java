@@ -31,7 +31,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// activity is checked like the others, and does not count.
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
 @Tag("store")
-@Tag("nightly")
 final class PowerCutIT {
   private static final Duration BOUND = Duration.ofMinutes(2);
   private static final Duration WRITE_PAUSE = Duration.ofMillis(100);

@@ -84,7 +84,6 @@ final class WatchEndsIT {
   }
 
   @Test
-  @Tag("nightly")
   void throughTheProxy() {
     startCluster();
     try (var proxy = new ProxyProcess(directory).start(cluster.endpoints())) {
@@ -94,7 +93,6 @@ final class WatchEndsIT {
   }
 
   @Test
-  @Tag("nightly")
   void ourOwnClient_logsInAgain() {
     startCluster();
     ctl("user add root:pw", "user grant-role root root", "put held/first 1");

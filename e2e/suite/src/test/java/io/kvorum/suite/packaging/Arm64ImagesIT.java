@@ -18,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// Starts the arm64 images under QEMU. That shows that their Java runtime and native libraries load
 /// and work. It shows neither their speed nor the effects of arm64's memory model.
 @Tag("packaging")
-@Tag("nightly")
 final class Arm64ImagesIT {
 
   private static final Duration BOUND = Duration.ofMinutes(20);

@@ -45,7 +45,6 @@ final class DocumentIdsIT {
   }
 
   @Test
-  @Tag("nightly")
   void threeMachines() {
     assertIds(
         THREE_MACHINES,

@@ -56,7 +56,7 @@ final class LockCallsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @Tag("nightly")
+  @Tag("slow")
   void callThatTimesOutBeforeItsWrite_leavesTheLockAsItWas(boolean held, @TempDir Path directory) {
     try (var cluster = LocalCluster.startedWithSteadyLeader(directory, 2)) {
       LocalCluster.Node leader = cluster.leader();
@@ -95,7 +95,7 @@ final class LockCallsTest {
   /// A degraded member's write may reach the log after those that its client has made elsewhere.
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @Tag("nightly")
+  @Tag("slow")
   void lateWriteOfAnAbandonedCall_leavesTheKeyAlone(boolean waits, @TempDir Path directory) {
     try (var cluster = LocalCluster.startedWithSteadyLeader(directory, 2)) {
       LocalCluster.Node leader = cluster.leader();

@@ -42,7 +42,6 @@ import org.yaml.snakeyaml.Yaml;
 ///
 /// A normal run tries a sample. `-Dvariants=all` tries every variant.
 @Tag("store")
-@Tag("nightly")
 final class FlagCompatibilityIT {
 
   private static final int SAMPLE = Effort.choose(150, 400);

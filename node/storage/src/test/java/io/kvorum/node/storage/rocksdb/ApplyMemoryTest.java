@@ -49,7 +49,7 @@ final class ApplyMemoryTest {
   }
 
   @Test
-  @Tag("nightly")
+  @Tag("slow")
   void everyCase_withDrawnSizes_fitsInTheHeap() throws Exception {
     run(3, 6 * CASES);
   }

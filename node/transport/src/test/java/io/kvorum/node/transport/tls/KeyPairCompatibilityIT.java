@@ -28,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// Generates certificate and key files as tools and people write them. Each pair is used on both
 /// sides of a connection: first by a real etcd and etcdctl, then by two members.
 @Tag("store")
-@Tag("nightly")
 final class KeyPairCompatibilityIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

@@ -97,7 +97,6 @@ final class WatchMemoryTest {
   /// With the memory for clients of a member that is sized for 1Gi.
   @Test
   @Tag("slow")
-  @Tag("nightly")
   void oneStream_holds300000Watchers() {
     servesAll(300_000, 142 << 20);
   }
