@@ -25,14 +25,15 @@ final class StyleTest {
               + "|::sleep\\b|\\b(wait|timedWait)\\(\\w");
 
   /// What must not stand in a line of code, and what to do instead.
-  private record Ban(String what, Pattern pattern, String instead, boolean inTestsOnly) {
+  ///
+  /// @param where a part of the paths to which it applies
+  private record Ban(String what, Pattern pattern, String instead, String where) {
     Ban(String what, String regex, String instead) {
-      this(what, Pattern.compile(regex), instead, false);
+      this(what, Pattern.compile(regex), instead, "");
     }
 
     boolean isBrokenBy(Line line) {
-      return (!inTestsOnly || line.file().toString().contains("/src/test/"))
-          && pattern.matcher(line.text()).find();
+      return line.file().toString().contains(where) && pattern.matcher(line.text()).find();
     }
   }
 
@@ -47,7 +48,15 @@ final class StyleTest {
           new Ban("the assert keyword", "^\\s*assert\\s", "Invariant.check, which is always on"),
           // Production code may pace itself; a test that sleeps guesses when something is done.
           new Ban(
-              "a sleep", SLEEP, "wait for the event, or use Pacing for a load or a fault", true),
+              "a sleep",
+              SLEEP,
+              "wait for the event, or use Pacing for a load or a fault",
+              "/src/test/"),
+          new Ban(
+              "a pause in a unit test",
+              Pattern.compile("\\bPacing\\b"),
+              "advance a clock that the test gives to the code",
+              "Test.java"),
           new Ban("a skipped test", "@Disabled|\\bassume(True|False|That)\\(", "fix or delete it"),
           new Ban("work left over", "\\b(TODO|FIXME|XXX)\\b", "do it now or file an issue"),
           new Ban(
