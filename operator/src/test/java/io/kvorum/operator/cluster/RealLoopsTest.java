@@ -24,6 +24,8 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +33,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -50,6 +53,9 @@ final class RealLoopsTest {
 
   /// 0 is a broken connection.
   private static final List<Integer> OUTAGES = List.of(0, 429, 502, 503);
+
+  /// How many runs of a story share its requests. One for each position would take minutes.
+  private static final int SHARES = 6;
 
   private static final Duration ALMOST_THE_LIMIT = Duration.ofMinutes(9);
   private static final Duration THE_REST = Duration.ofMinutes(3);
@@ -383,31 +389,59 @@ final class RealLoopsTest {
   @ParameterizedTest
   @ValueSource(ints = {0, 401, 403, 409, 429, 500, 502, 503, 504})
   void anyRequestOfAnyPass_mayFailWithEachCode(int code) {
-    failEachRequest(List.of(code));
-  }
-
-  /// The codes take turns.
-  private void failEachRequest(List<Integer> codes) {
-    for (Consumer<RealLoops> story :
-        List.<Consumer<RealLoops>>of(this::liveWithoutTls, RealLoopsTest::issueCertificates)) {
+    for (Consumer<RealLoops> story : stories()) {
       int position = 1;
-      while (failsAny(story, position, codes)) {
+      while (!runWithFault(story, at(position), List.of(code)).failed.isEmpty()) {
         position++;
       }
       assertThat(position).as("the requests of the longest pass").isGreaterThan(5);
     }
   }
 
-  /// Runs the story with this fault, and returns whether any pass has that many requests.
-  private boolean failsAny(Consumer<RealLoops> story, int position, List<Integer> codes) {
+  /// The codes take turns.
+  private void failEachRequest(List<Integer> codes) {
+    for (Consumer<RealLoops> story : stories()) {
+      var failed = new HashSet<String>();
+      for (int share = 0; share < SHARES; share++) {
+        failed.addAll(runWithFault(story, inShare(share), codes).failedKinds);
+      }
+      assertThat(failed)
+          .as("the kinds of request that have failed")
+          .containsAll(runWithFault(story, _ -> false, codes).sentKinds);
+    }
+  }
+
+  private List<Consumer<RealLoops>> stories() {
+    return List.of(this::liveWithoutTls, RealLoopsTest::issueCertificates);
+  }
+
+  /// A request within its pass.
+  ///
+  /// @param kind a method and a resource, such as `DELETE pods`
+  /// @param earlier how many of that kind the pass has sent before
+  private record Place(int position, String kind, int earlier) {}
+
+  private static Predicate<Place> at(int position) {
+    return place -> place.position() == position;
+  }
+
+  /// The position would not do, because it differs between a pass and its retry.
+  private static Predicate<Place> inShare(int share) {
+    return place -> Math.floorMod(place.kind().hashCode() + place.earlier(), SHARES) == share;
+  }
+
+  private Fault runWithFault(
+      Consumer<RealLoops> story, Predicate<Place> chosen, List<Integer> codes) {
     try (var faulty = new RealLoops(members)) {
-      var fault = new Fault(faulty, position, codes);
+      var fault = new Fault(faulty, chosen, codes);
       faulty.api.faults = fault::answer;
       faulty.aroundPass = fault::run;
-      story.accept(faulty);
-      return !fault.failed.isEmpty();
-    } catch (AssertionError | RuntimeException e) {
-      throw new AssertionError("request %d fails with %s".formatted(position, codes), e);
+      try {
+        story.accept(faulty);
+      } catch (AssertionError | RuntimeException e) {
+        throw new AssertionError("the last fault was " + fault.last, e);
+      }
+      return fault;
     }
   }
 
@@ -433,34 +467,41 @@ final class RealLoopsTest {
     loops.runUntil(() -> !loops.api.list(Pod.class).isEmpty());
   }
 
-  /// Fails the request at one position of each pass, but lets its retry through.
+  /// Fails the chosen requests of each pass, but lets the retry of each through.
   ///
   /// Invariant: a pass that has met an outage sends nothing more, and no status tells of it.
   private static final class Fault {
     private final RealLoops loops;
-    private final int position;
+    private final Predicate<Place> chosen;
     private final List<Integer> codes;
 
     /// The requests that have failed, each with the number of steps before it.
     private final Set<String> failed = new HashSet<>();
 
-    /// The requests that failed when they last had this position. Steps may come before a retry:
-    /// the operator takes back the mark of a member that it could not remove, and sets it again.
+    /// The requests that failed when they were last chosen. Steps may come before a retry: the
+    /// operator takes back the mark of a member that it could not remove, and sets it again.
     private final Set<String> awaitingRetry = new HashSet<>();
 
+    private final Set<String> sentKinds = new HashSet<>();
+
+    private final Set<String> failedKinds = new HashSet<>();
+
+    /// The kinds of the requests that this pass has sent.
+    private final List<String> requests = new ArrayList<>();
+
+    private String last = "none";
     private int steps;
-    private int requests;
     private boolean hasFailed;
     private boolean metOutage;
 
-    Fault(RealLoops loops, int position, List<Integer> codes) {
+    Fault(RealLoops loops, Predicate<Place> chosen, List<Integer> codes) {
       this.loops = loops;
-      this.position = position;
+      this.chosen = chosen;
       this.codes = codes;
     }
 
     void run(Runnable pass) {
-      requests = 0;
+      requests.clear();
       hasFailed = false;
       metOutage = false;
       try {
@@ -482,10 +523,16 @@ final class RealLoopsTest {
       boolean isDryRun = String.valueOf(request.uri().getQuery()).contains("dryRun");
       // A rollout repeats its dry run, and would never end if that always failed.
       long moment = isDryRun ? -loops.api.generation(CLUSTER) : steps;
-      boolean isAtPosition = ++requests == position;
-      if (isAtPosition && !awaitingRetry.remove(line) && failed.add(moment + " " + line)) {
-        awaitingRetry.add(line);
-        int code = codes.get((position + failed.size()) % codes.size());
+      String kind = line.replaceFirst("/.*/default/(\\w+)(/[^/]+)?", "$1");
+      var place = new Place(requests.size() + 1, kind, Collections.frequency(requests, kind));
+      requests.add(kind);
+      sentKinds.add(kind);
+      String name = place.earlier() + " " + line;
+      if (chosen.test(place) && !awaitingRetry.remove(name) && failed.add(moment + " " + name)) {
+        awaitingRetry.add(name);
+        failedKinds.add(kind);
+        int code = codes.get((place.position() + failed.size()) % codes.size());
+        last = "%d for %s at %s".formatted(code, line, place);
         hasFailed = true;
         metOutage = OUTAGES.contains(code) && !line.matches("POST .*/events");
         return Optional.of(code == 0 ? Answer.BROKEN_CONNECTION : Answer.failure(code, "injected"));
