@@ -1,5 +1,6 @@
 package io.kvorum.suite.kubernetes;
 
+import static java.util.Comparator.comparingInt;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -22,9 +23,10 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.regex.Matcher;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -42,7 +44,7 @@ final class ManifestBreaksIT {
 
   private static final String CLUSTER_CHART = "kvorum-cluster";
   private static final String OPERATOR_FILES = "manifests/charts/kvorum/files";
-  private static final Pattern FIELD = Pattern.compile("\\bspec(\\.\\w+)*");
+  private static final Pattern FIELD = Pattern.compile("\\bspec(\\.\\w+)+");
 
   /// A value at the end of a path such as `spec.storage.size`. All elements of a list have its
   /// path.
@@ -237,10 +239,9 @@ final class ManifestBreaksIT {
           JsonNode created = runs.accepted().get(at);
           if (created == null) {
             String error = runs.errors().getOrDefault(at, "");
-            Matcher field = FIELD.matcher(error);
             addRejection(
                 path[0] + ", " + path[1],
-                field.find() ? field.group() : object.path("kind").asText(),
+                fieldIn(error).orElse(object.path("kind").asText()),
                 error);
           } else {
             addSpec(before, path, object);
@@ -253,6 +254,11 @@ final class ManifestBreaksIT {
             before.about(
                 "manifests/samples/production.yaml", "StoreCluster/orders", "spec.replicas"))
         .containsExactly("3");
+  }
+
+  /// The most exact field that an error names. A rule of the whole spec has it only in its message.
+  private static Optional<String> fieldIn(String error) {
+    return FIELD.matcher(error).results().map(MatchResult::group).max(comparingInt(String::length));
   }
 
   private void addSpec(Facts facts, String[] path, JsonNode object) {
