@@ -70,7 +70,7 @@ extra:
     run/security-policy.md: SECURITY.md
     develop/contributing.md: CONTRIBUTING.md
     develop/localkube.md: e2e/localkube/README.md
-    develop/suite.md: e2e/suite/README.md
+    develop/suite.md: e2e/README.md
   # A search prefers the pages for users to these.
   ranked_lower: [changelog.md, decisions/, design/, develop/]
 

@@ -40,7 +40,11 @@
     <module>packaging/launcher</module>
     <module>packaging/dist</module>
     <module>e2e/checks</module>
-    <module>e2e/suite</module>
+    <module>e2e/harness</module>
+    <module>e2e/kubernetes</module>
+    <module>e2e/store</module>
+    <module>e2e/guides</module>
+    <module>e2e/packaging</module>
   </modules>
 
   <properties>

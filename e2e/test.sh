@@ -68,7 +68,7 @@ choose_kubernetes() {
   for name in "${!place[@]}"; do
     arguments+=("-Dsuite.$name=${place[$name]}")
   done
-  [ ${#names[@]} -gt 0 ] || mapfile -t names < <(grep -rlx --exclude=YearIT.java @AnyKubernetes "$root/e2e/suite/src" | sed 's,.*/,,; s,\.java$,,')
+  [ ${#names[@]} -gt 0 ] || mapfile -t names < <(grep -rlx --exclude=YearIT.java @AnyKubernetes "$root/e2e/kubernetes/src" | sed 's,.*/,,; s,\.java$,,')
 }
 
 # Makes the local Kubernetes run the programs of e2e/go/controlplane, with the usual Helm.

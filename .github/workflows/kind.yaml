@@ -32,7 +32,7 @@ jobs:
       - uses: helm/kind-action@ef37e7f390d99f746eb8b610417061a60e82a6cc # v1.14.0
         with:
           cluster_name: kind
-          config: e2e/suite/kind.yaml
+          config: e2e/kubernetes/kind.yaml
           version: ${{ matrix.kind }}
           node_image: kindest/node:${{ matrix.kubernetes }}@${{ matrix.digest }}
       - name: Build the images and load them
@@ -49,5 +49,5 @@ jobs:
         with:
           name: reports of kind with ${{ matrix.kubernetes }}
           path: |
-            e2e/suite/target/failsafe-reports
+            e2e/kubernetes/target/failsafe-reports
             kind-logs

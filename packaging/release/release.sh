@@ -249,7 +249,7 @@ release_sboms() {
 release_test_input() {
   step 'the test input for later versions'
   (. "$root/e2e/tools.sh" && build_go_programs) || fail "cannot build the tests' etcdctl"
-  CI=true quiet_maven verify -Dquick -pl e2e/suite -am -Dtest=ReleasedPodsTest,ReleasedRecordsTest -Dit.test=ReleasedDataIT \
+  CI=true quiet_maven verify -Dquick -pl e2e/store,operator -am -Dtest=ReleasedPodsTest,ReleasedRecordsTest -Dit.test=ReleasedDataIT \
     -Dgroups='none()|store' -Drelease.keep="$work/$version"
   git -C "$root" rev-parse HEAD >"$work/$version/commit"
   pack "test-input-$version.tar.gz" "$version"

@@ -50,7 +50,7 @@ final class KeyHistoryTest {
     var history = new KeyHistory(ByteString.copyFromUtf8(key));
     List<String> lines =
         Files.readAllLines(
-            ProjectRoot.find().resolve("e2e/suite/src/test/resources/audit/writes.txt"));
+            ProjectRoot.find().resolve("e2e/store/src/test/resources/audit/writes.txt"));
     for (int i = 0; i < lines.size(); i++) {
       history.add(line(i, lines.get(i).substring(1, lines.get(i).length() - 1)));
     }

@@ -1,0 +1,8 @@
+# A cluster for `./kvorum test --kubernetes`: kind create cluster --config e2e/kubernetes/kind.yaml
+kind: Cluster
+apiVersion: kind.x-k8s.io/v1alpha4
+nodes:
+  - role: control-plane
+  - role: worker
+  - role: worker
+  - role: worker

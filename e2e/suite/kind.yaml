@@ -1,8 +1,0 @@
-# A cluster for `./kvorum test --kubernetes`: kind create cluster --config e2e/suite/kind.yaml
-kind: Cluster
-apiVersion: kind.x-k8s.io/v1alpha4
-nodes:
-  - role: control-plane
-  - role: worker
-  - role: worker
-  - role: worker
