@@ -51,6 +51,18 @@
       </exclusions>
     </dependency>
     <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>launcher</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-core</artifactId>
     </dependency>

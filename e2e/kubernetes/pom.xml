@@ -47,19 +47,6 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>bench</artifactId>
-      <version>${project.version}</version>
-      <type>pom</type>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.kvorum</groupId>
       <artifactId>harness</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>

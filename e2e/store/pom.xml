@@ -21,33 +21,7 @@
     <!-- The tests run what these modules build. -->
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>bench</artifactId>
-      <version>${project.version}</version>
-      <type>pom</type>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.kvorum</groupId>
       <artifactId>deb</artifactId>
-      <version>${project.version}</version>
-      <type>pom</type>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.kvorum</groupId>
-      <artifactId>launcher</artifactId>
       <version>${project.version}</version>
       <type>pom</type>
       <scope>test</scope>

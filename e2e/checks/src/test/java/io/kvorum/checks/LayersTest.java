@@ -319,11 +319,12 @@ final class LayersTest {
     return access.getTargetOwner().getName() + "#" + access.getName();
   }
 
+  /// The harness is left out, as the tests are whose code it holds.
   private static JavaClasses compiled() {
     return new ClassFileImporter()
         .importPaths(
             MavenModule.all().stream()
-                .filter(MavenModule::hasMainCode)
+                .filter(module -> module.hasMainCode() && !module.name().equals("e2e/harness"))
                 .map(MavenModule::classes)
                 .toList());
   }

@@ -105,7 +105,7 @@ public final class Program implements AutoCloseable {
       return this;
     }
 
-    /// Lets a `*Test` start the program. That test must have the tag `slow` or `fuzz`.
+    /// Lets a `*Test` start the program. That test must have the tag `fuzz`.
     public Launch fromUnitTest() {
       mayStart = true;
       return this;
