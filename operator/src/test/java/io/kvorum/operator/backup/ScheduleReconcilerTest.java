@@ -20,7 +20,6 @@ import io.kvorum.testkit.MetricShape;
 import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
