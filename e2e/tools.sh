@@ -27,32 +27,33 @@ get_all_tools() {
 
 # A program that cannot be had is named, and its tests are skipped later.
 get_debian_tools() {
-  local tool packages=() libraries
+  local tool packages=() libraries log
   for tool in "${debian_tools[@]}"; do
     command -v "${tool%%:*}" >/dev/null || packages+=("${tool##*:}")
   done
   if [ ${#packages[@]} -gt 0 ]; then
     printf "kvorum: unpacking Debian's %s into %s\n" "${packages[*]}" "$tool_cache" >&2
     mkdir -p "$tool_cache"
-    unpack_debian "${packages[@]}" >"$tool_cache/debian.log" 2>&1 </dev/null \
-      || printf 'kvorum: that failed (%s); install these packages yourself\n' "$(tail -n 1 "$tool_cache/debian.log")" >&2
+    log=$(unpack_debian "${packages[@]}" 2>&1 </dev/null) \
+      || printf 'kvorum: that failed (%s); install these packages yourself\n' "${log##*$'\n'}" >&2
   fi
   for libraries in "$tool_cache"/debian/{,usr/}lib/*-linux-gnu{,/pulseaudio}; do
     [ ! -d "$libraries" ] || export LD_LIBRARY_PATH=${LD_LIBRARY_PATH:+$LD_LIBRARY_PATH:}$libraries
   done
 }
 
-# apt verifies the packages, and adds those that they need and the machine lacks.
-unpack_debian() {
-  local work=$tool_cache/apt file
+# apt verifies the packages, and adds those that they need and the machine lacks. The gate runs two of these side by side.
+unpack_debian() (
+  local file
+  work=$(mktemp -d "$tool_cache/apt.XXXXXX") || return
+  trap 'rm -rf "$work"' EXIT
   local apt=(apt-get -q -o Dir::State::Lists="$work/lists" -o Dir::Cache="$work" -o Debug::NoLocking=1 -o APT::Sandbox::User=root)
   mkdir -p "$work"/{lists,archives}/partial
   "${apt[@]}" update && "${apt[@]}" install -y --download-only --no-install-recommends "$@" || return
   for file in "$work"/archives/*.deb; do
     dpkg-deb -x "$file" "$tool_cache/debian" || return
   done
-  rm -r "$work"
-}
+)
 
 # Debian's Go is too old.
 get_go() {

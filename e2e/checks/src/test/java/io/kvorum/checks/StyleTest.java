@@ -26,14 +26,15 @@ final class StyleTest {
 
   /// What must not stand in a line of code, and what to do instead.
   ///
-  /// @param where a part of the paths to which it applies
+  /// @param where a regular expression that is found in the paths to which it applies
   private record Ban(String what, Pattern pattern, String instead, String where) {
     Ban(String what, String regex, String instead) {
       this(what, Pattern.compile(regex), instead, "");
     }
 
     boolean isBrokenBy(Line line) {
-      return line.file().toString().contains(where) && pattern.matcher(line.text()).find();
+      return pattern.matcher(line.text()).find()
+          && Pattern.compile(where).matcher(line.file().toString()).find();
     }
   }
 
@@ -51,7 +52,7 @@ final class StyleTest {
               "a sleep",
               SLEEP,
               "wait for the event, or use Pacing for a load or a fault",
-              "/src/test/"),
+              "/src/test/|/e2e/harness/"),
           new Ban(
               "a pause in a unit test",
               Pattern.compile("\\bPacing\\b"),
