@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Required;
 import io.fabric8.kubernetes.api.model.Quantity;
 import java.time.Instant;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// An entry of `status.members`.
@@ -34,6 +35,11 @@ public record MemberStatus(
     @JsonPropertyDescription(
             "Time from which the operator replaces the member, unless it returns. It is not set if no replacement is planned.")
         @Nullable Instant replacementTime) {
+  /// A role of a later operator is read as null, which the API server would reject.
+  public MemberStatus {
+    role = Objects.requireNonNullElse(role, Role.NONE);
+  }
+
   /// A member's part in the consensus.
   public enum Role implements ApiName {
     LEADER,

@@ -8,6 +8,7 @@ import io.fabric8.kubernetes.model.annotation.LabelSelector;
 import io.fabric8.kubernetes.model.annotation.StatusReplicas;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// The observed state of a cluster. It is only a report: the operator can build it again at any
@@ -66,6 +67,17 @@ public record StoreClusterStatus(
       new StoreClusterStatus(
           null, null, null, null, null, null, null, null, null, null, null, null, null, null, null,
           null, null, null, null, null);
+
+  /// Leaves out a warning without a reason, and a change without a type. A value of a later
+  /// operator is read as null, and with such a part the API server would reject the whole status.
+  public StoreClusterStatus {
+    if (warnings != null) {
+      warnings = warnings.stream().filter(each -> Objects.nonNull(each.reason())).toList();
+    }
+    if (change != null && Objects.isNull(change.type())) {
+      change = null;
+    }
+  }
 
   /// Whether the operator saw a quorum.
   public boolean hasQuorum() {
