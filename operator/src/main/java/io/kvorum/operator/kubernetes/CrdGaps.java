@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -174,8 +175,9 @@ public record CrdGaps(List<Gap> all) {
     };
   }
 
-  /// The status with a warning of the gaps, and without the fields that the API server would drop.
-  /// With those it would never equal the stored one, and be written in each pass.
+  /// The status with a warning of the gaps, and without what the CRD lacks. With such a field it
+  /// would never equal the stored one, and be written in each pass. Such a value would have it
+  /// rejected, and so fail each pass.
   public StoreClusterStatus reportIn(StoreClusterStatus status) {
     Finding finding = finding().orElse(null);
     if (finding == null) {
@@ -187,18 +189,21 @@ public record CrdGaps(List<Gap> all) {
         .add(JSON.convertValue(finding, ObjectNode.class));
     for (Gap gap : all) {
       if (gap instanceof Gap.Field(var kind, var path) && kind == StoreCluster.class) {
-        remove(root, path);
+        remove(root, path, _ -> true);
+      } else if (gap instanceof Gap.Value(var kind, var path, var value)
+          && kind == StoreCluster.class) {
+        remove(root, path, field -> field.asText().equals(value));
       }
     }
     return JSON.convertValue(root.withObject("/status"), StoreClusterStatus.class);
   }
 
-  private static void remove(JsonNode node, List<String> path) {
+  private static void remove(JsonNode node, List<String> path, Predicate<JsonNode> isUnwanted) {
     if (node.isArray()) {
-      node.forEach(item -> remove(item, path));
+      node.forEach(item -> remove(item, path, isUnwanted));
     } else if (path.size() > 1) {
-      remove(node.path(path.getFirst()), path.subList(1, path.size()));
-    } else if (node instanceof ObjectNode object) {
+      remove(node.path(path.getFirst()), path.subList(1, path.size()), isUnwanted);
+    } else if (node instanceof ObjectNode object && isUnwanted.test(node.path(path.getFirst()))) {
       object.remove(path.getFirst());
     }
   }

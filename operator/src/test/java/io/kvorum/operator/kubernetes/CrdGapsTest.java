@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.Finding;
+import io.kvorum.crds.MemberStatus;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.testkit.ProjectRoot;
@@ -50,6 +51,10 @@ final class CrdGapsTest {
 
   private void remove(String parent, String name) {
     field(parent).withObject("/properties").remove(name);
+  }
+
+  private void removeValue(String path, String value) {
+    field(path).withArray("/enum").removeIf(each -> each.asText().equals(value));
   }
 
   @Test
@@ -113,9 +118,7 @@ final class CrdGapsTest {
   @Test
   void finding_namesTheCrdsTheFieldsAndTheCommand() {
     remove("StoreMember.spec.observed", "removalCause");
-    field("StoreOperation.spec.type")
-        .withArray("/enum")
-        .removeIf(value -> value.asText().equals("Rollout"));
+    removeValue("StoreOperation.spec.type", "Rollout");
     field("StoreUser.status").remove("properties");
 
     assertThat(gaps().finding().orElseThrow().message())
@@ -165,5 +168,29 @@ final class CrdGapsTest {
         .containsExactly(Reason.THROTTLED, Reason.OUTDATED_CRD);
     assertThat(Serialization.asJson(reported.members())).contains("demo-1").doesNotContain("0.1.0");
     assertThat(gaps().reportIn(reported)).isEqualTo(reported);
+  }
+
+  /// A rejected status would fail each pass, and so slow every repair down.
+  @Test
+  void status_losesWhatWouldBeRejected() {
+    removeValue("StoreCluster.status.health", "Degraded");
+    removeValue("StoreCluster.status.change.type", "ReplaceMember");
+    removeValue("StoreCluster.status.members[].role", "Learner");
+    StoreClusterStatus status =
+        Serialization.unmarshal(
+            """
+            health: Degraded
+            change: {type: ReplaceMember, member: demo-2}
+            members: [{name: demo-1, role: Leader}, {name: demo-4, role: Learner}]
+            """,
+            StoreClusterStatus.class);
+
+    StoreClusterStatus reported = gaps().reportIn(status);
+
+    assertThat(reported.health()).isNull();
+    assertThat(reported.change()).isNull();
+    assertThat(reported.members())
+        .extracting(MemberStatus::role)
+        .containsExactly(MemberStatus.Role.LEADER, MemberStatus.Role.NONE);
   }
 }
