@@ -38,6 +38,9 @@ final class StrictWrites implements Interceptor {
   private static final Pattern GAP =
       Pattern.compile("unknown field \"[^\"]+\"|\\S+: Unsupported value: \"[^\"]+\"");
 
+  /// A webhook or an admission policy may use the same words for a rule of its own.
+  private static final Pattern DENIAL = Pattern.compile(" denied (the )?request");
+
   @Override
   public Response intercept(Chain chain) throws IOException {
     Request request = chain.request();
@@ -65,8 +68,9 @@ final class StrictWrites implements Interceptor {
         || !(JSON.readTree(body.bytes()) instanceof ObjectNode status)) {
       return rejection;
     }
-    Matcher gap = GAP.matcher(status.path("message").asText());
-    if (!gap.find()) {
+    String message = status.path("message").asText();
+    Matcher gap = GAP.matcher(message);
+    if (!gap.find() || DENIAL.matcher(message).find()) {
       return rejection;
     }
     status.put(
