@@ -20,16 +20,18 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The metrics of StoreBackupSchedules. Their first labels are those of the schedule's cluster.
 public final class BackupMetrics {
 
   private static final String OTHER_REASON = "Other";
 
+  /// @param decision null if the schedule cannot be planned
   private record Stats(
       String cluster,
       boolean paused,
-      ScheduleDecision decision,
+      @Nullable ScheduleDecision decision,
       StoreBackupScheduleStatus status) {}
 
   /// Receives one series of a schedule. `labels` are the values after `schedule`.
@@ -53,7 +55,9 @@ public final class BackupMetrics {
     gauge(
         "kvorum_backup_last_success_timestamp_seconds",
         "Unix time at which the newest successful run began, or 0.",
-        (each, series) -> series.add(seconds(each.decision().memory().savedAt())));
+        (each, series) ->
+            Optional.ofNullable(each.decision())
+                .ifPresent(decision -> series.add(seconds(decision.memory().savedAt()))));
     gauge(
         "kvorum_backup_verified_timestamp_seconds",
         "Unix time of the newest verification, or 0.",
@@ -106,11 +110,7 @@ public final class BackupMetrics {
       ScheduleDecision decision,
       StoreBackupScheduleStatus status) {
     String cluster = settings.cluster();
-    Stats before =
-        schedules.put(id, new Stats(cluster, settings.spec().paused(), decision, status));
-    if (before == null || !before.cluster().equals(cluster)) {
-      countFromZero(id, cluster);
-    }
+    put(id, new Stats(cluster, settings.spec().paused(), decision, status));
     decision
         .failed()
         .ifPresent(failed -> {
@@ -124,6 +124,18 @@ public final class BackupMetrics {
                       SchedulePlanner.BAD_CHAIN.contains(reason) ? reason.text() : OTHER_REASON))
               .inc();
         });
+  }
+
+  /// Records the status of a schedule that cannot be planned, so that its alert fires.
+  void stalled(ResourceID id, ScheduleSettings settings, StoreBackupScheduleStatus status) {
+    put(id, new Stats(settings.cluster(), settings.spec().paused(), null, status));
+  }
+
+  private void put(ResourceID id, Stats stats) {
+    Stats before = schedules.put(id, stats);
+    if (before == null || !before.cluster().equals(stats.cluster())) {
+      countFromZero(id, stats.cluster());
+    }
   }
 
   /// Prometheus sees no increase in a series that first appears with the value 1.
@@ -147,9 +159,9 @@ public final class BackupMetrics {
   }
 
   private static void due(Stats stats, Series series) {
-    if (!stats.paused()) {
-      stats
-          .decision()
+    ScheduleDecision decision = stats.decision();
+    if (!stats.paused() && decision != null) {
+      decision
           .due()
           .forEach((type, time) -> series.add((double) time.getEpochSecond(), type.text()));
     }

@@ -150,12 +150,13 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
     }
   }
 
-  /// Without this, the status would go on saying that all is saved.
+  /// Without this, the status would go on saying that all is saved, and no alert would fire.
   private void stall(StoreBackupSchedule cached, Finding why) {
     StoreBackupSchedule schedule = client.resource(cached).require();
     StoreBackupScheduleStatus before = schedule.getStatus();
     StoreBackupScheduleStatus status =
         ScheduleStatusBuilder.stalled(schedule, why, clock.instant());
+    metrics.stalled(ResourceID.fromResource(schedule), new ScheduleSettings(schedule), status);
     if (!status.equals(before)) {
       schedule.setStatus(status);
       tell(

@@ -55,7 +55,7 @@ public final class ScheduleStatusBuilder {
   }
 
   /// The status of a schedule that cannot be planned. It keeps what is known of its last backup,
-  /// which a deletion needs.
+  /// which a deletion needs, and of its last verification.
   static StoreBackupScheduleStatus stalled(StoreBackupSchedule schedule, Finding why, Instant now) {
     Optional<StoreBackupScheduleStatus> before = Optional.ofNullable(schedule.getStatus());
     Long generation = schedule.getMetadata().getGeneration();
@@ -68,7 +68,7 @@ public final class ScheduleStatusBuilder {
         null,
         before.map(StoreBackupScheduleStatus::clusterID).orElse(null),
         before.map(StoreBackupScheduleStatus::lastBackup).orElse(null),
-        null,
+        before.map(StoreBackupScheduleStatus::verified).orElse(null),
         null,
         null,
         null,

@@ -61,7 +61,7 @@ final class ScheduleReconcilerTest {
   }
 
   @Test
-  void recordOfALaterOperator_stallsTheSchedule_untilItCanBeRead() {
+  void recordOfALaterOperator_stallsTheSchedule_untilItCanBeRead() throws IOException {
     StoreBackupSchedule schedule = afterFirstBackup(UNVERIFIED);
     String ready = world.ready(schedule);
     StoreState state = world.list(StoreState.class).getFirst();
@@ -74,6 +74,11 @@ final class ScheduleReconcilerTest {
         .startsWith("ReconcileError: StoreState test/nightly.schedule has format 2")
         .contains("up to 1");
     assertThat(world.client.resource(later).get().getSpec()).isEqualTo(later.getSpec());
+    assertThat(metrics())
+        .as("what the alerts see")
+        .contains(
+            "kvorum_backup_ready{name=\"demo\",namespace=\"test\",reason=\"ReconcileError\",schedule=\"nightly\"} 0.0")
+        .noneMatch(line -> line.startsWith("kvorum_backup_last_success_timestamp_seconds"));
 
     world.replace(later, "/spec/data/format", "1");
     world.schedules().pass(schedule);
