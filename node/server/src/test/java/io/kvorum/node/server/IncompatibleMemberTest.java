@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.MetadataUtils;
@@ -11,13 +14,22 @@ import io.grpc.stub.StreamObserver;
 import io.kvorum.node.client.cluster.ReportedIncompatibility;
 import io.kvorum.node.config.ExitCode;
 import io.kvorum.node.config.StartFailure;
+import io.kvorum.node.core.raft.LogPosition;
+import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.core.raft.Membership;
+import io.kvorum.node.core.raft.Message;
+import io.kvorum.node.core.raft.Snapshot;
+import io.kvorum.node.core.replica.PeerMessage;
 import io.kvorum.node.datadir.StopReasons;
 import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.peer.ClusterDescription;
 import io.kvorum.node.proto.peer.DescribeRequest;
 import io.kvorum.node.proto.peer.Handshake;
 import io.kvorum.node.proto.peer.MessageBatch;
+import io.kvorum.node.proto.peer.OpenSnapshotRequest;
 import io.kvorum.node.proto.peer.PeerGrpc;
+import io.kvorum.node.proto.peer.SnapshotManifest;
+import io.kvorum.node.server.cluster.peer.Forger;
 import io.kvorum.node.server.cluster.peer.IgnoredBatches;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Loopback;
@@ -26,12 +38,14 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What a member does whose peer, of a later version, rejects it.
+/// What a member does whose peer, of a later version, rejects it or sends what it cannot read.
 final class IncompatibleMemberTest {
   @TempDir Path directory;
 
@@ -75,6 +89,35 @@ final class IncompatibleMemberTest {
     }
   }
 
+  @Test
+  void snapshotOfALaterFormat_stopsTheMember_whichTellsTheSender() throws Exception {
+    try (var cluster = LocalCluster.started(directory, 2)) {
+      LocalCluster.Node member = cluster.node(1);
+      var sender = new MemberId(cluster.node(2).id());
+      cluster.node(2).kill();
+      var told = new CompletableFuture<String>();
+      Server later = sendingFormat9(cluster.node(2), told);
+      try {
+        var voters = Membership.of(List.of(new MemberId(member.id()), sender), List.of());
+        var offer =
+            new Message.InstallSnapshot(1_000, new Snapshot(new LogPosition(1_000, 1_000), voters));
+        var _ = Forger.send(member, sender.value(), new PeerMessage.Consensus(offer));
+
+        StartFailure exit =
+            StopReasons.explain(
+                member.stopped().get(LocalCluster.BOUND.toSeconds(), TimeUnit.SECONDS));
+
+        String formats = "has format 9, but this version supports format 1";
+        assertThat(exit.exitCode()).isEqualTo(ExitCode.NEWER_DATA);
+        assertThat(exit).hasMessageContaining(formats);
+        assertThat(told.get(LocalCluster.BOUND.toSeconds(), TimeUnit.SECONDS))
+            .contains("cannot read the snapshot of member " + sender, formats);
+      } finally {
+        later.shutdownNow();
+      }
+    }
+  }
+
   private static List<ReportedIncompatibility> reports(LocalCluster.Node node) {
     var asked = new Metadata();
     asked.put(key("kvorum-version"), "?");
@@ -90,8 +133,6 @@ final class IncompatibleMemberTest {
 
   private static Server rejecting(LocalCluster.Node inPlaceOf, ClusterDescription description)
       throws IOException {
-    URI url = URI.create(inPlaceOf.peerUrl());
-    Loopback.awaitFree(url.getHost(), url.getPort());
     var peer =
         new PeerGrpc.PeerImplBase() {
           @Override
@@ -110,10 +151,43 @@ final class IncompatibleMemberTest {
             return new IgnoredBatches();
           }
         };
-    return NettyServerBuilder.forAddress(new InetSocketAddress(url.getHost(), url.getPort()))
-        .addService(peer)
-        .build()
-        .start();
+    return at(inPlaceOf).addService(peer).build().start();
+  }
+
+  private static Server sendingFormat9(LocalCluster.Node inPlaceOf, CompletableFuture<String> told)
+      throws IOException {
+    var peer =
+        new PeerGrpc.PeerImplBase() {
+          @Override
+          public StreamObserver<MessageBatch> deliver(StreamObserver<Handshake> stream) {
+            stream.onNext(Handshake.getDefaultInstance());
+            return new IgnoredBatches();
+          }
+
+          @Override
+          public void openSnapshot(
+              OpenSnapshotRequest request, StreamObserver<SnapshotManifest> caller) {
+            caller.onNext(SnapshotManifest.newBuilder().setFormat(9).build());
+            caller.onCompleted();
+          }
+        };
+    var listener =
+        new ServerInterceptor() {
+          @Override
+          public <Q, S> ServerCall.Listener<Q> interceptCall(
+              ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
+            Optional.ofNullable(headers.get(key("kvorum-incompatibility")))
+                .ifPresent(told::complete);
+            return next.startCall(call, headers);
+          }
+        };
+    return at(inPlaceOf).addService(peer).intercept(listener).build().start();
+  }
+
+  private static NettyServerBuilder at(LocalCluster.Node stopped) {
+    URI url = URI.create(stopped.peerUrl());
+    Loopback.awaitFree(url.getHost(), url.getPort());
+    return NettyServerBuilder.forAddress(new InetSocketAddress(url.getHost(), url.getPort()));
   }
 
   private static Metadata.Key<String> key(String name) {

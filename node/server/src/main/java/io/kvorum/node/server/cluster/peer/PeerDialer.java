@@ -318,7 +318,10 @@ final class PeerDialer {
   }
 
   private void doubt(String method, Status status) {
-    if (isConnected() && status.getCode() == Status.Code.UNIMPLEMENTED) {
+    // A proxy that has no route answers with this code too, but not with these words of grpc-java.
+    if (isConnected()
+        && status.getCode() == Status.Code.UNIMPLEMENTED
+        && ("Method not found: " + method).equals(status.getDescription())) {
       unknownMethod = method;
     }
     if (isConnected() && !isInDoubt) {

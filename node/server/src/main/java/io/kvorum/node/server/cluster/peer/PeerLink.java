@@ -327,10 +327,12 @@ final class PeerLink {
 
     @Override
     public void lacksMethod(String method) {
-      var _ =
-          reportIncompatibility(
-              "member %s calls the method %s, which member %s does not know"
-                  .formatted(self(), method, peer));
+      if (compatibility.runsAnotherVersion()) {
+        var _ =
+            reportIncompatibility(
+                "member %s calls the method %s, which member %s does not know"
+                    .formatted(self(), method, peer));
+      }
     }
 
     @Override

@@ -13,12 +13,15 @@ import io.grpc.Server;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.proto.peer.Handshake;
 import io.kvorum.node.proto.peer.MessageBatch;
 import io.kvorum.node.proto.peer.PeerGrpc;
+import io.kvorum.node.proto.peer.ReadTokenUsesRequest;
+import io.kvorum.node.proto.peer.TokenUses;
 import io.kvorum.node.server.cluster.peer.PeerHeaders.Rejection;
 import io.kvorum.node.server.status.IncompatiblePeer;
 import io.kvorum.testkit.Await;
@@ -28,9 +31,11 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -193,6 +198,7 @@ final class IncompatiblePeersTest {
   @Test
   void methodThatThePeerLacks_isAFinding_ofWhichItIsTold() throws IOException {
     listen(stream -> stream.onNext(Handshake.getDefaultInstance()));
+    member.call(ReleasedWireTest.metadata("header"), Status.OK);
 
     Await.until(
         "the peer is told",
@@ -203,6 +209,37 @@ final class IncompatiblePeersTest {
         "member 1 calls the method kvorum.peer.Peer/ReadClock, which member 2 does not know";
     assertThat(told.getFirst()).isEqualTo(cause);
     assertThat(onlyError()).endsWith(cause);
+  }
+
+  /// A load balancer may lead one connection to a stranger, and the next to the peer again.
+  @Test
+  void methodThatIsUnknown_isNoFinding_ifThePeerHasTheSameVersion() throws IOException {
+    listen(stream -> stream.onNext(Handshake.getDefaultInstance()));
+    Metadata ofSameVersion = ReleasedWireTest.metadata("header");
+    ofSameVersion.put(key("kvorum-version"), PeerHeaders.VERSION);
+    member.call(ofSameVersion, Status.OK);
+
+    callUntilDoubtedTwice(() -> member.client.unixMillisOf(PEER));
+
+    assertThat(member.afterASecond()).isEmpty();
+  }
+
+  @Test
+  void callForWhichAProxyHasNoRoute_isNoFinding() throws IOException {
+    listen(stream -> stream.onNext(Handshake.getDefaultInstance()));
+    member.call(ReleasedWireTest.metadata("header"), Status.OK);
+
+    callUntilDoubtedTwice(() -> member.client.tokenUses(PEER, 0));
+
+    assertThat(member.afterASecond()).isEmpty();
+  }
+
+  /// Each doubt opens a spare stream, and the second begins only when the first is settled.
+  private void callUntilDoubtedTwice(Supplier<CompletableFuture<?>> call) {
+    Await.until(
+        "the peer has accepted spare streams",
+        BOUND,
+        () -> call.get().handle((_, _) -> streams.get() > 4).get());
   }
 
   private static Metadata ofOtherProtocol() throws IOException {
@@ -222,7 +259,8 @@ final class IncompatiblePeersTest {
     Await.until("both streams are tried again", BOUND, () -> streams.get() > 4);
   }
 
-  /// Starts a peer that has no method but its streams, and links the member to it.
+  /// Starts a peer that lacks `ReadClock`, and links the member to it. `ReadTokenUses` fails as at
+  /// a proxy that has no route.
   private void listen(Consumer<StreamObserver<Handshake>> onStream) throws IOException {
     var peer =
         new PeerGrpc.PeerImplBase() {
@@ -232,7 +270,17 @@ final class IncompatiblePeersTest {
             onStream.accept(stream);
             return new IgnoredBatches();
           }
+
+          @Override
+          public void readTokenUses(ReadTokenUsesRequest request, StreamObserver<TokenUses> call) {
+            call.onError(
+                Status.UNIMPLEMENTED.withDescription("HTTP status code 404").asException());
+          }
         };
+    var service = ServerServiceDefinition.builder(PeerGrpc.SERVICE_NAME);
+    peer.bindService().getMethods().stream()
+        .filter(method -> !method.getMethodDescriptor().equals(PeerGrpc.getReadClockMethod()))
+        .forEach(service::addMethod);
     var listener =
         new ServerInterceptor() {
           @Override
@@ -244,7 +292,7 @@ final class IncompatiblePeersTest {
         };
     servers.add(
         NettyServerBuilder.forAddress(new InetSocketAddress(address, PORT))
-            .addService(peer)
+            .addService(service.build())
             .intercept(listener)
             .build()
             .start());
