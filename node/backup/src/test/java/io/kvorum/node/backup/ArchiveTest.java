@@ -18,11 +18,15 @@ import io.kvorum.node.backup.retention.RetentionPolicy;
 import io.kvorum.node.backup.save.BackupOutcome;
 import io.kvorum.node.backup.save.BackupRequest;
 import io.kvorum.node.etcdformat.BackupFile;
+import io.kvorum.node.etcdformat.bolt.BoltBucket;
+import io.kvorum.node.etcdformat.bolt.BoltImage;
 import io.kvorum.node.net.json.JsonTrees;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -325,6 +329,45 @@ final class ArchiveTest {
 
     assertThat(rejection(prune, Reason.INVALID_ARGUMENT)).contains(object, error);
     assertThat(fixture.destination.objects).containsOnlyKeys(before);
+  }
+
+  /// The listing alone would call its data missing.
+  @ParameterizedTest
+  @EnumSource
+  void laterFormatThatNamesItsDataOtherwise_isNotTakenForDamage(Run run) {
+    writeAnd(Run.FULL);
+    BackupName later = writeAnd(Run.DELTA);
+    Map<String, byte[]> objects = fixture.destination.objects;
+    objects.computeIfPresent(
+        "c1/" + later.manifestObject(), (_, json) -> edited(json, "\"format\":1", "\"format\":2"));
+    String data = "c1/" + later.dataObject();
+    objects.put(data + ".zst", Objects.requireNonNull(objects.remove(data)));
+    var before = List.copyOf(objects.keySet());
+
+    assertThat(rejection(() -> writeAnd(run), Reason.INVALID_ARGUMENT)).contains("has format 2");
+    assertThat(rejection(this::newest, Reason.INVALID_ARGUMENT)).contains("has format 2");
+    assertThat(objects).containsOnlyKeys(before);
+  }
+
+  @Test
+  void fullBackupWhoseFileHasALaterFormat_getsNoDeltasApplied() throws IOException {
+    BackupName full = writeAnd(Run.FULL);
+    BackupName delta = writeAnd(Run.DELTA);
+    var image = new ByteArrayOutputStream();
+    Map<byte[], byte[]> meta = Map.of("kvorumFormat".getBytes(UTF_8), new byte[] {9});
+    BoltImage.layOut(List.of(BoltBucket.of("key", Map.of()), BoltBucket.of("meta", meta)))
+        .writeTo((bytes, length) -> image.write(bytes, 0, length));
+    byte[] later = Arrays.copyOf(image.toByteArray(), Math.toIntExact(full.sizeBytes()));
+    String oldHash = fixture.catalog().manifest(full).orElseThrow().sha256();
+    String hash = HexFormat.of().formatHex(BackupFile.sha256().digest(later));
+    fixture.destination.objects.put("c1/" + full.dataObject(), later);
+    for (BackupName name : List.of(full, delta)) {
+      fixture.destination.objects.computeIfPresent(
+          "c1/" + name.manifestObject(), (_, json) -> edited(json, oldHash, hash));
+    }
+
+    assertThat(rejection(this::newest, Reason.INVALID_ARGUMENT))
+        .contains(full.dataObject(), "has format 9, but this version supports formats up to 1");
   }
 
   /// Retention plans by names, and so has no other reason to read a delta's manifest.

@@ -41,6 +41,11 @@ public final class BackupContents {
     }
   }
 
+  /// Makes the constructor's check, for code that reads the file by other means.
+  public static void requireKnownFormat(BoltFile file) {
+    var _ = new BackupContents(file);
+  }
+
   /// Fails if the file is not an etcd database.
   public void requireKeys() {
     if (!file.buckets().contains(EtcdBuckets.KEY)) {

@@ -51,6 +51,10 @@ public final class Catalog {
   private final Map<BackupName, BackupManifest> manifests = new HashMap<>();
   private final Map<BackupName, String> damage = new HashMap<>();
   private final Set<BackupName> noted = new HashSet<>();
+
+  /// The backups whose manifest was read, and is of no later format.
+  private final Set<BackupName> ofKnownFormat = new HashSet<>();
+
   private long lastSequence;
   private @Nullable String writer;
   private @Nullable DestinationException denial;
@@ -172,7 +176,10 @@ public final class Catalog {
 
   /// Reads a manifest. Empty if it is damaged, which [#damage] then says.
   public Optional<BackupManifest> manifest(BackupName name) {
-    if (!manifests.containsKey(name) && !damage.containsKey(name)) {
+    if (damage.containsKey(name)) {
+      // The listing misses the data of a later format if that names it otherwise.
+      requireKnownFormat(name);
+    } else if (!manifests.containsKey(name)) {
       try {
         BackupManifest.parse(
                 directory.readText(name.manifestObject()), directory.uri(name.manifestObject()))
@@ -185,13 +192,14 @@ public final class Catalog {
         }
         found(name, name.manifestObject(), "is missing");
       }
+      ofKnownFormat.add(name);
     }
     return Optional.ofNullable(manifests.get(name));
   }
 
   /// Fails if a later release has written the backup. Only such a release knows what needs it.
   public void requireKnownFormat(BackupName name) {
-    if (manifests.containsKey(name)) {
+    if (manifests.containsKey(name) || ofKnownFormat.contains(name)) {
       return;
     }
     try {
@@ -203,6 +211,7 @@ public final class Catalog {
         throw e;
       }
     }
+    ofKnownFormat.add(name);
   }
 
   private void accept(BackupName name, BackupManifest manifest) {

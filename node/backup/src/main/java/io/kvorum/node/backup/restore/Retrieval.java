@@ -9,6 +9,8 @@ import io.kvorum.node.backup.catalog.BackupName;
 import io.kvorum.node.backup.catalog.Catalog;
 import io.kvorum.node.backup.delta.DeltaChanges;
 import io.kvorum.node.backup.delta.DeltaReader;
+import io.kvorum.node.core.kv.model.NewerFormatException;
+import io.kvorum.node.etcdformat.BackupContents;
 import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.ComposedBackup;
 import io.kvorum.node.etcdformat.LeasesAndAccounts;
@@ -155,6 +157,11 @@ public final class Retrieval {
       throw ArchiveException.of(file, e);
     } catch (UncheckedIOException e) {
       throw ArchiveException.of(file, new IOException(e.getMessage(), e));
+    } catch (NewerFormatException e) {
+      throw new ArchiveException(
+          Reason.INVALID_ARGUMENT,
+          catalog.directory().uri(route.base().dataObject()) + ": " + e.getMessage(),
+          e);
     }
     downloads.clear();
     return new Retrieved(file, route, stateOf(route, target).contents().v2Sha256());
@@ -185,6 +192,7 @@ public final class Retrieval {
     try (BackupFile full = BackupFile.open(file(route.base()));
         OutputStream out = SyncingOutput.to(file)) {
       BoltFile base = BoltFile.open(full);
+      BackupContents.requireKnownFormat(base);
       new ComposedBackup(
               base,
               () -> new DeltaChanges(deltas, route.base().revision(), target.revision()),
