@@ -3,20 +3,22 @@ package io.kvorum.testkit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Set;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/// The one rule that excuses a break: the changelog, above the heading of the last release, has the
-/// name of what broke in backticks, with nothing else between them. So an example of a command
-/// excuses none of its flags.
+/// The one rule that excuses a break: above the heading of the last release, an item of the list
+/// "Breaking changes" begins with the name of what broke. A mention anywhere else excuses nothing.
 public final class Changelog {
 
   /// What a test that finds a break tells its author.
   public static final String ADVICE =
-      "These break what worked in the last release. Undo each, or give its upgrade step in"
-          + " CHANGELOG.md, with its name alone in backticks.";
+      "These break what worked in the last release. Undo each, or list it in CHANGELOG.md under"
+          + " '### Breaking changes', as in \"- `NAME`: what has changed\".";
 
-  private static final Pattern FENCED_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```");
+  private static final Pattern LIST = Pattern.compile("(?m)^### Breaking changes(?:\n(?!#).*)*+");
+  private static final Pattern ITEM_START = Pattern.compile("(?m)^- (?:`[^`\n]+`(?:, )?)+:");
   private static final Pattern CODE_SPAN = Pattern.compile("`([^`\n]+)`");
 
   private final Set<String> names;
@@ -26,9 +28,16 @@ public final class Changelog {
     if (heading < 0) {
       throw new IllegalArgumentException("CHANGELOG.md has no heading '## " + release + "'");
     }
-    String prose = FENCED_BLOCK.matcher(text.substring(0, heading)).replaceAll("");
     names =
-        CODE_SPAN.matcher(prose).results().map(span -> span.group(1)).collect(Collectors.toSet());
+        matches(LIST, text.substring(0, heading))
+            .flatMap(list -> matches(ITEM_START, list.group()))
+            .flatMap(start -> matches(CODE_SPAN, start.group()))
+            .map(span -> span.group(1))
+            .collect(Collectors.toSet());
+  }
+
+  private static Stream<MatchResult> matches(Pattern pattern, String text) {
+    return pattern.matcher(text).results();
   }
 
   /// What this checkout's changelog says about the versions after a release.
@@ -37,7 +46,7 @@ public final class Changelog {
         Files.readString(ProjectRoot.find().resolve("CHANGELOG.md")), release.version());
   }
 
-  /// Whether it has a name as users write it, such as `--cors` or `spec.version`.
+  /// Whether it lists a name as users write it, such as `--cors` or `spec.version`.
   public boolean names(String name) {
     return names.contains(name);
   }

@@ -14,22 +14,40 @@ final class ChangelogTest {
 
       ## 1.3.0
 
-      ```sh
-      echo `--fenced`
-      ```
+      ### Upgrade steps
 
-      - `--gone` and `spec.old` are removed, and so is --bare. Run `ctl get --example`.
+      - `--step`: log in with `--mentioned`.
+
+      ### Breaking changes
+
+      - `--gone`, `spec.old`: use `--successor`: it does the same.
+      - `--example` is no name without its colon.
+
+      ### Fixes
+
+      - `--fixed`: it no longer hangs.
 
       ## 1.2.0
 
-      - `--released` is new.
+      ### Breaking changes
+
+      - `--released`: it is gone.
       """;
 
   @Test
-  void onlyAWholeSpanAboveTheLastRelease_namesABreak() {
+  void onlyTheStartOfAListedBreak_aboveTheLastRelease_namesIt() {
     Stream<String> breaks =
         Stream.of(
-            "--gone", "spec.old", "--go", "old", "--bare", "--example", "--fenced", "--released");
+            "--gone",
+            "spec.old",
+            "--go",
+            "old",
+            "--step",
+            "--mentioned",
+            "--successor",
+            "--example",
+            "--fixed",
+            "--released");
 
     assertThat(breaks.filter(new Changelog(TEXT, "1.2.0")::names))
         .containsExactly("--gone", "spec.old");

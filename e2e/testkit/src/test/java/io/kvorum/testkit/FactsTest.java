@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 final class FactsTest {
 
-  private static List<String> breaks(String changelog) {
+  private static List<String> breaks(String named) {
     var old = new Facts();
     var today = new Facts();
     for (Facts both : List.of(old, today)) {
@@ -21,7 +21,8 @@ final class FactsTest {
     old.add("a flag", "commands", "get", "--removed");
     old.add("there", "commands", "put");
     old.add("a flag", "commands", "put", "--lease");
-    return old.breaksIn(today, new Changelog(changelog + "\n## 1.0.0\n", "1.0.0"));
+    String changelog = "### Breaking changes\n- %s: why.\n## 1.0.0\n".formatted(named);
+    return old.breaksIn(today, new Changelog(changelog, "1.0.0"));
   }
 
   @Test
@@ -35,7 +36,7 @@ final class FactsTest {
 
   @Test
   void changelog_excusesWhatItNames_butNotThePartsOfWhatIsStillThere() {
-    assertThat(breaks("`get`, `put` and `--changed`"))
+    assertThat(breaks("`get`, `put`, `--changed`"))
         .containsExactly("commands, get: `--removed` was [a flag], and is gone");
   }
 }
