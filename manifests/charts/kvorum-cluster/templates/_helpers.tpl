@@ -112,6 +112,14 @@ So removing one of two aliases passes. A kept cluster that an earlier install ha
 
 {{- with $predecessor }}
 {{- $value := append (append $parents $.Chart.Name | rest) "name" | join "." }}
-{{- fail (printf "this upgrade would replace the StoreCluster %s with %s, which does not have its data. To keep the cluster, set the value `%s` to %s. If you no longer need it, first run: kubectl delete storecluster %s --namespace %s" . $name $value . . $.Release.Namespace) }}
+{{- /* A StoreUser keeps its name, and cannot move to another cluster. */}}
+{{- $objects := list (print "storecluster/" .) }}
+{{- range $template, $_ := $.Values.users }}
+{{- $user := lookup "kvorum.io/v1beta1" "StoreUser" $.Release.Namespace (tpl $template $) }}
+{{- if eq (dig "spec" "clusterRef" "name" "" $user) $predecessor }}
+{{- $objects = append $objects (print "storeuser/" $user.metadata.name) }}
+{{- end }}
+{{- end }}
+{{- fail (printf "this upgrade would replace the StoreCluster %s with %s, which does not have its data. To keep the cluster, set the value `%s` to %s. If you no longer need it, first run: kubectl delete %s --namespace %s" . $name $value . (join " " $objects) $.Release.Namespace) }}
 {{- end }}
 {{- end }}

@@ -48,6 +48,21 @@ final class RenamedClusterIT {
   }
 
   @Test
+  void commandInTheError_clearsTheWay_alsoForAClusterWithUsers() {
+    Path chart = Chart.CLUSTER.directory();
+    String user = "--set=auth.enabled=true,users.app.permissions[0].prefix=/";
+    String newUser = "--set=users.later.permissions[0].prefix=/";
+    assertDeployed(upgrade("first", chart, PAUSED, user));
+    String errors = upgrade("first", chart, PAUSED, user, newUser, "--set=name=second").errors();
+
+    String command = errors.replaceFirst("(?s).*first run: kubectl ([^\\n]*).*", "$1");
+    kubernetes.kubectl(command.split(" ", 0));
+
+    assertDeployed(upgrade("first", chart, PAUSED, user, newUser, "--set=name=second"));
+    assertThat(clusters("first")).containsExactly("second");
+  }
+
+  @Test
   void aliases_mayComeAndGo_butNoneTakesAnothersPlace() throws IOException {
     assertDeployed(upgrade("shop", parent("m")));
     assertRejected(upgrade("shop", parent("etcd")), "`etcd.name` to shop-m.");
