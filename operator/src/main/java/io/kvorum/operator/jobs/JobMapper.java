@@ -195,7 +195,7 @@ final class JobMapper {
           container(pod)
               .map(ContainerState::getWaiting)
               .filter(each -> each.getReason() != null && !STARTING.contains(each.getReason()))
-              .map(JobMapper::obstacle)
+              .map(each -> obstacle(job.getMetadata(), each))
               .or(() -> warning.apply(pod)));
     }
     String why = warning.apply(pod).orElse(unscheduled.get().getMessage());
@@ -207,11 +207,14 @@ final class JobMapper {
         Reason.UNSCHEDULABLE, "Job %s waits for a node: %s%s".formatted(name, why, hint), true);
   }
 
-  /// After the operator's upgrade, a private registry may lack the [JobImage].
-  private static String obstacle(ContainerStateWaiting container) {
+  /// After the operator's upgrade, a private registry may lack the [JobImage]. No edit reaches a
+  /// Job that exists, so that one must be created again.
+  private static String obstacle(ObjectMeta job, ContainerStateWaiting container) {
     String why = Objects.requireNonNullElse(container.getMessage(), container.getReason());
     return NO_IMAGE.contains(container.getReason())
-        ? why + "; push that image, check the cluster's image.pullSecrets, or set job.image"
+        ? ("%s; push that image, or else set the cluster's image.pullSecrets or job.image,"
+                + " and then run kubectl delete job %s -n %s")
+            .formatted(why, job.getName(), job.getNamespace())
         : why;
   }
 

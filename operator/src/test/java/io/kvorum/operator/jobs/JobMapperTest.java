@@ -27,7 +27,7 @@ final class JobMapperTest {
           ``       | waiting: {reason: ContainerCreating}                         | no Secret  | cannot start: no Secret
           ``       | waiting: {reason: CreateContainerConfigError, message: keys} | ``         | cannot start: keys
           ``       | waiting: {reason: ImagePullBackOff, message: no store:2}     | ``         | cannot start: no store:2; push that image
-          ``       | waiting: {reason: ErrImageNeverPull, message: no store:2}    | ``         | or set job.image
+          ``       | waiting: {reason: ErrImageNeverPull, message: no store:2}    | ``         | or job.image, and then run kubectl delete job j -n shop
           ``       | terminated: {exitCode: 1}                                    | ``         | older than the operator
           ``       | running: {}                                                  | old news   | Running[pod=p]
           ``       | terminated: {exitCode: 0, message: '{"revision":7}'}         | ``         | Succeeded[result={"revision":7}]
@@ -45,7 +45,7 @@ final class JobMapperTest {
   void state(String condition, String container, String warning, String expected) {
     Job job =
         Serialization.unmarshal(
-            "metadata: {name: j}\nstatus: {conditions: [{type: '%s', status: 'True'}]}"
+            "metadata: {name: j, namespace: shop}\nstatus: {conditions: [{type: '%s', status: 'True'}]}"
                 .formatted(condition),
             Job.class);
     Pod pod =
