@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/// Marks a test class that stops the operator or takes nodes away. Such classes take turns on a
-/// second [SharedKubernetes]. Their queue is the longest, so it starts first.
+/// Marks a test class that stops the operator or takes nodes away. Such classes take turns, each on
+/// its own [SharedKubernetes]. Their queue is the longest, so it starts first.
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 @ExtendWith(SharedKubernetes.class)

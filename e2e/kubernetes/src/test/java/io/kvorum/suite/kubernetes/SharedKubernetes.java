@@ -5,14 +5,15 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.util.Locale;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
-/// Gives each test class its own namespace in a [Kubernetes] that classes share. There are two: one
-/// for [Disruptive] classes, and one for all others. Each starts on first use and stops at the end
-/// of the run.
+/// Gives each test class its own namespace in a [Kubernetes]. Classes share one, which starts on
+/// first use and stops at the end of the run. A [Disruptive] class has its own, which stops with
+/// the class, because an idle control plane takes a fifth of a core.
 final class SharedKubernetes implements BeforeAllCallback, ParameterResolver {
 
   private static final ExtensionContext.Namespace STORE =
@@ -33,9 +34,11 @@ final class SharedKubernetes implements BeforeAllCallback, ParameterResolver {
   public Kubernetes resolveParameter(ParameterContext parameter, ExtensionContext context) {
     ExtensionContext ofClass =
         context.getTestMethod().isPresent() ? outermostClass(context) : context;
+    // A store closes its values in reverse order, so the namespace must come second.
+    Supplier<Kubernetes> open = opener(ofClass);
     return ofClass
         .getStore(STORE)
-        .computeIfAbsent(Kubernetes.class, _ -> open(ofClass), Kubernetes.class);
+        .computeIfAbsent(Kubernetes.class, _ -> open.get(), Kubernetes.class);
   }
 
   private static ExtensionContext outermostClass(ExtensionContext context) {
@@ -43,17 +46,19 @@ final class SharedKubernetes implements BeforeAllCallback, ParameterResolver {
     return parent.getTestClass().isPresent() ? outermostClass(parent) : context;
   }
 
-  private static Kubernetes open(ExtensionContext context) {
+  private static Supplier<Kubernetes> opener(ExtensionContext context) {
     if (Boolean.getBoolean("suite.kubernetes")) {
-      return new RealKubernetes().withOperator();
+      return () -> new RealKubernetes().withOperator();
     }
     Class<?> test = context.getRequiredTestClass();
-    String kind = test.isAnnotationPresent(Disruptive.class) ? "disruptive" : "calm";
-    return context
-        .getRoot()
-        .getStore(STORE)
-        .computeIfAbsent(kind, _ -> start(kind), LocalKubernetes.class)
-        .withNamespace(test.getSimpleName().replaceFirst("IT$", "").toLowerCase(Locale.ROOT));
+    boolean isDisruptive = test.isAnnotationPresent(Disruptive.class);
+    String kind = isDisruptive ? "disruptive" : "calm";
+    LocalKubernetes whole =
+        (isDisruptive ? context : context.getRoot())
+            .getStore(STORE)
+            .computeIfAbsent(kind, _ -> start(kind), LocalKubernetes.class);
+    return () ->
+        whole.withNamespace(test.getSimpleName().replaceFirst("IT$", "").toLowerCase(Locale.ROOT));
   }
 
   private static LocalKubernetes start(String kind) {
