@@ -280,7 +280,12 @@ final class LayersTest {
   void programs_submitOnlyWhatTheyWaitFor() {
     assertThat(callers(PROGRAMS, Pattern.compile("(java|io\\.netty)\\..*#submit")))
         .isSubsetOf(
-            "EndpointCommands", "ImportSource", "Incompatibilities", "OpenConnections", "RaftStage", "SourceConnection");
+            "EndpointCommands",
+            "ImportSource",
+            "Incompatibilities",
+            "OpenConnections",
+            "RaftStage",
+            "SourceConnection");
   }
 
   @Test
