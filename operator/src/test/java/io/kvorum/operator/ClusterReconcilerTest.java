@@ -58,6 +58,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -341,6 +342,7 @@ final class ClusterReconcilerTest {
 
   /// More of them hang than may start at once, and they began first.
   @Test
+  @Tag("slow")
   void clustersWhosePassesHang_holdUpNoOther() {
     int blocked = 5;
     hanging = ".*/secrets/blocked.*";

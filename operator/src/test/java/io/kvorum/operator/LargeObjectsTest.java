@@ -42,6 +42,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -148,6 +149,7 @@ final class LargeObjectsTest {
   /// Every kind that an informer watches has a large object, first in a list and then in an event.
   @ParameterizedTest
   @ValueSource(strings = {"", "a", "a,b"})
+  @Tag("slow")
   void largeObjectsOfEveryKind_areCachedSmall(String namespaces) {
     LARGE_PARTS.keySet().stream()
         .filter(CustomResource.class::isAssignableFrom)

@@ -29,11 +29,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A forecast names the steps that the operator then takes. They are taken in a
 /// [ClusterSimulation], which shares no code with the forecast's model: there Pods take time, and
 /// the store rejects steps.
+@Tag("slow")
 final class ForecastTest {
 
   private static final int SEEDS = 80;

@@ -28,10 +28,12 @@ import io.kvorum.operator.standby.StandbyHealthRules;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
 final class CutOverSimulationTest {
   private final CutOverSimulation sim = new CutOverSimulation();
 

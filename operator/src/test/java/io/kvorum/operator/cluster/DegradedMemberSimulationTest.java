@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// What the operator does about a member that has found itself degraded.
+@Tag("slow")
 final class DegradedMemberSimulationTest {
   private final FaultScenario scenario = scenario(new SplittableRandom(1));
   private final ClusterSimulation world = scenario.world;
@@ -588,7 +589,6 @@ final class DegradedMemberSimulationTest {
   }
 
   @Test
-  @Tag("slow")
   void degradationAmongOtherFaults_costsNeitherQuorumNorData() {
     Seeds.forEach(
         30,
@@ -608,7 +608,6 @@ final class DegradedMemberSimulationTest {
 
   /// The fault never ends. Only for a canary that is cut off may the status call a person.
   @Test
-  @Tag("slow")
   void degradationAmongEditsAndScaling_endsOrCallsAPerson() {
     Seeds.forEach(
         40,

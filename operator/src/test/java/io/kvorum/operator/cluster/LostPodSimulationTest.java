@@ -36,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// The settings with which a lost Pod returns while edits overtake each other. The planner has only
 /// the stored records, so each step is also a restart of the operator.
+@Tag("slow")
 final class LostPodSimulationTest {
   /// From the weakest to the strictest.
   private enum Clients {
@@ -649,7 +650,6 @@ final class LostPodSimulationTest {
   }
 
   @Test
-  @Tag("slow")
   void anyEditsAndFaults_keepTlsAndAQuorum() {
     Seeds.forEach(
         Effort.choose(20, 500),
@@ -667,7 +667,6 @@ final class LostPodSimulationTest {
   }
 
   @Test
-  @Tag("slow")
   void brokenOldSettings_areCuredByAnEdit() {
     Seeds.forEach(
         Effort.choose(20, 220),
@@ -679,7 +678,6 @@ final class LostPodSimulationTest {
   }
 
   @Test
-  @Tag("slow")
   void brokenNewSettings_keepTheQuorumAndCanBeUndone() {
     Seeds.forEach(
         Effort.choose(20, 220),
@@ -695,7 +693,6 @@ final class LostPodSimulationTest {
   }
 
   @Test
-  @Tag("slow")
   void cutOffVoters_areReplacedWhicheverSettingsAreBroken() {
     Seeds.forEach(Effort.choose(6, 40), LostPodSimulationTest::replaceCutOffVoters);
   }

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Members whose next Pod cannot run where their volume is. The [OrdinaryWorld] mixes these events
 /// with all others; here each has its own bounds.
+@Tag("slow")
 final class NodePoolSimulationTest {
   private static final List<String> FIRST = List.of("demo-1", "demo-2", "demo-3");
 

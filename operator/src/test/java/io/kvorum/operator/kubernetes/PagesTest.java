@@ -24,6 +24,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// How much of a list is in memory at a time. The tests answer each request themselves.
@@ -70,6 +71,7 @@ final class PagesTest {
   }
 
   @Test
+  @Tag("slow")
   void pageWhoseBodyStalls_holdsUpOthersOnlyUntilItsTimeout() throws Exception {
     try (KubernetesClient whole = client(Duration.ofSeconds(5));
         KubernetesClient client = InformerClient.of(whole);

@@ -29,6 +29,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,6 +38,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Several clusters on one destination: the cases of docs/run/forks.md, with real backups.
+@Tag("slow")
 final class AncestryTest {
   private static final RetentionPolicy LAST_THREE =
       new RetentionPolicy(3, Duration.ZERO, 0, 0, 0, 0);

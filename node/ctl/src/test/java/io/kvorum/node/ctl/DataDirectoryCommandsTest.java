@@ -12,10 +12,12 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// What the commands on data directories print and report.
+@Tag("slow")
 final class DataDirectoryCommandsTest {
   private static final String COMPACTED = "--mark-compacted";
 

@@ -39,6 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The Archive service of real members.
+@Tag("slow")
 final class ArchiveServiceTest {
   private static final long AMPLE_BYTES = 1 << 30;
   private static final String COMPACTED = "OUT_OF_RANGE " + ApiError.COMPACTED.text();
@@ -132,7 +133,6 @@ final class ArchiveServiceTest {
 
   /// Nothing else flushes an idle store, so the deleted rows would keep their space.
   @Test
-  @Tag("slow")
   void releasedHold_givesItsDiskSpaceBack() throws Exception {
     try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);

@@ -134,6 +134,7 @@ class AuthTest {
   }
 
   @Test
+  @Tag("slow")
   void awaitedAccounts_keepClientsOut_unlessTheStoreHasAgreedToThem() {
     try (var cluster = LocalCluster.started(directory, 1)) {
       LocalCluster.Node node = cluster.node(1);
@@ -154,6 +155,7 @@ class AuthTest {
 
   /// A lease in an open store tells when the closed one's would have expired.
   @Test
+  @Tag("slow")
   void closedStore_expiresNoLease_becauseNobodyCanRenewIt() {
     try (var closed = LocalCluster.started(directory.resolve("closed"), 1);
         var open = LocalCluster.started(directory.resolve("open"), 1)) {
@@ -474,6 +476,7 @@ class AuthTest {
   /// A restore starts a new log, which may never reach the index in an older token. The members
   /// would wait longer than this client, and it would never learn that it must log in again.
   @Test
+  @Tag("slow")
   void tokenOfALongerLog_isRejectedBeforeTheClientsDeadline() throws Exception {
     String old = tokenOfALongerLog("simple");
     try (var cluster =

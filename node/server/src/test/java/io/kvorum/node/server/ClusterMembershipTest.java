@@ -19,6 +19,7 @@ import io.kvorum.testkit.Await;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,7 @@ class ClusterMembershipTest {
   @TempDir Path directory;
 
   @Test
+  @Tag("slow")
   void lastMember_goesOnAlone_withEverything() throws Exception {
     try (var cluster = LocalCluster.started(directory, 3)) {
       var last = cluster.follower();
@@ -138,6 +140,7 @@ class ClusterMembershipTest {
   }
 
   @Test
+  @Tag("slow")
   void memberThatLagsBehind_followsALeaderItHasNotHeardOf() {
     try (var cluster = LocalCluster.of(directory, 3).with("--strict-reconfig-check=false")) {
       cluster.start();

@@ -10,10 +10,12 @@ import io.kvorum.node.proto.etcd.MemberAddRequest;
 import io.kvorum.testkit.Await;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Members that began with the same state, and have gone on separately.
+@Tag("slow")
 final class ForkTest {
 
   @TempDir Path directory;

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -106,6 +107,7 @@ final class MaintenanceTest {
   }
 
   @Test
+  @Tag("slow")
   void pressure_servesOverwritesOfManyQuotas_andRejectsOnlyWhatCannotFit() {
     try (var cluster =
         cluster(

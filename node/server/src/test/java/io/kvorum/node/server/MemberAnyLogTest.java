@@ -48,10 +48,12 @@ import java.util.logging.Logger;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Nothing that enters a log ends a member, or keeps one from starting.
+@Tag("slow")
 final class MemberAnyLogTest {
   private static final long UNKNOWN_MEMBER = 0x99;
 

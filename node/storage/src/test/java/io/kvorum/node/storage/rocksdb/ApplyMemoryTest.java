@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Applying needs bounded memory. A process builds states that are larger than its heap, and
 /// applies small entries that touch all of them. Whatever holds too much runs out of memory.
+@Tag("slow")
 final class ApplyMemoryTest {
   private static final int HEAP_BYTES = 12 << 20;
   private static final int STATE_BYTES = 16 << 20;
@@ -49,7 +50,6 @@ final class ApplyMemoryTest {
   }
 
   @Test
-  @Tag("slow")
   void everyCase_withDrawnSizes_fitsInTheHeap() throws Exception {
     run(3, 6 * CASES);
   }

@@ -30,6 +30,7 @@ import org.rocksdb.RocksDBException;
 
 /// The work of a compaction, a delta and a restart follows the change, not the size of the store.
 /// The dead rows that this leaves in the files are bounded.
+@Tag("slow")
 final class CompactionWorkTest {
   private static final int VALUE_BYTES = 4_000;
   private static final int CHANGES = 200;
@@ -60,7 +61,6 @@ final class CompactionWorkTest {
   }
 
   @Test
-  @Tag("slow")
   void work_followsTheChange_inAStoreOfTenTimesTheSize() throws RocksDBException {
     requireWorkOfTheChange(20_000);
   }

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,6 +26,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
 /// A store that finds no room for a flush or a compaction.
+@Tag("slow")
 final class FullDiskTest {
   private static final byte[] KEY = {1};
   private static final Duration BOUND = Duration.ofSeconds(30);

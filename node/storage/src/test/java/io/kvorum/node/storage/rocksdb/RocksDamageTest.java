@@ -18,11 +18,13 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Whatever part of a file is damaged: nobody who reads it is told anything but what was written.
 /// He is told that, or that the state is damaged, which ends the member.
+@Tag("slow")
 final class RocksDamageTest {
 
   private static final int ROWS = 40;

@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,6 +35,7 @@ final class RocksRecoveryTest {
   @TempDir private Path directory;
 
   @Test
+  @Tag("slow")
   void stateAfterAnyCrashAndReplay_isThatOfOneThatNeverDied() {
     Seeds.forEach(
         2,

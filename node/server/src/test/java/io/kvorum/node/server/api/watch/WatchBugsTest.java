@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Bugs that etcd's watches had, each shown not to be here, step by step.
@@ -363,6 +364,7 @@ final class WatchBugsTest {
   }
 
   @Test
+  @Tag("slow")
   void watchersWithoutEnd_leaveMemoryForOtherStreams_andGiveItBack() {
     var full = new WatchHubFixture();
     String key = "k".repeat(1 << 20);
