@@ -19,7 +19,7 @@ Builds, and runs the unit tests, a few seeds of each simulation, and two smoke t
 With KVORUM_SEEDS=all in the environment it runs all seeds, as the gate does.
 
   CLASS                only these classes, such as LogCrashTest or 'JetcdIT#every*'
-  MODULE               only the tests in these directories, such as operator, node/server or node; no smoke tests
+  MODULE               only the tests of these modules, such as operator or node/server, or of all in node; no smoke tests
   --changed[=REVISION] the same for the modules that differ from main, or from that revision, and those that depend on them
 
   --integration [TAG]  run the rest of the gate, or one tag of it: the main job's tests, and this commit's slice of the others
@@ -34,7 +34,7 @@ Tags:
   store       members, proxies and stock clients, compared with etcd
   tools       ctl, the console and the benchmarks
   kubernetes  the operator on a local Kubernetes
-  packaging   the Debian package, the images and a release
+  packaging   the Debian package, the images and a release; for the modules in that directory, write packaging/
   fuzz        with --soak: ten minutes of fuzzing for each input format
 
 Programs that the tests need, such as kube-apiserver, are downloaded into ~/.cache/kvorum. etcd is built into target/tools.
@@ -82,16 +82,29 @@ choose_newest_kubernetes() {
   printf 'kvorum: testing against %s\n' "$("$directory/kube-apiserver" --version)" >&2
 }
 
+# Fails with what to write instead of the argument $1, which names no tests.
+reject() {
+  local IFS=' '
+  [[ ! $1 =~ ([A-Z][[:alnum:]]*(Test|IT))(\.java)?$ || ${BASH_REMATCH[1]} = "$1" || $1 == *,* ]] \
+    || fail "give a class by its simple name: ${BASH_REMATCH[1]}"
+  [[ " $tags " != *" $1 "* ]] || fail "$1 is a tag, so it must follow --integration, --all or --soak"
+  [ "$1" != nightly ] || fail 'the tests with the tag nightly run with --soak, or by their names; --all runs all slices'
+  [[ $1 != [[:upper:]]* ]] || fail "test class $1 not found; give its whole name, and separate several by spaces"
+  fail "'$1' is no class, module or tag. The tags are: $tags
+The modules, from the root of the checkout, are: $(all_modules | sort | paste -sd' ')"
+}
+
 # Selects the classes in `names` and their modules.
 choose_classes() {
-  local name method found modules=() unit=() integration=() IFS=,
+  local name method found files modules=() unit=() integration=() IFS=,
   for name in "${names[@]}"; do
     found=$(find "$root" \( -name target -o -path "$root/.*" \) -prune -o -path '*/src/test/java/*' -name "${name%%#*}.java" \
       -printf '%P\n' | sed 's,/src/test/.*,,' | sort -u | paste -sd,)
-    [ -n "$found" ] || fail "test class ${name%%#*} not found; give a simple class name, a module's directory, or --integration TAG"
-    # Maven ignores a method that it does not find.
-    method=${name#*#} method=${method%%[*+]*}
-    [[ $name != *#* ]] || grep -rqF --include="${name%%#*}.java" " $method" "$root/${found%%,*}/src/test" || fail "no test matches $name"
+    [ -n "$found" ] || reject "${name%%#*}"
+    # Maven ignores a method that it does not find. A class may inherit the method.
+    method=${name#*#} method=${method%%[*+]*} files=${name%%#*}.java
+    ! grep -rq --include="$files" "class ${name%%#*} extends " "$root/${found%%,*}/src/test" || files='*.java'
+    [[ $name != *#* ]] || grep -rqF --include="$files" " $method" "$root/${found%%,*}/src/test" "$root/e2e/testkit" || fail "no test matches $name"
     modules+=("$found")
     if [[ ${name%%#*} == *IT ]]; then integration+=("$name"); else unit+=("$name"); fi
   done
@@ -101,12 +114,21 @@ choose_classes() {
   arguments+=(-pl "${modules[*]}" -am "-Dtest=${unit[*]:-None}" "-Dit.test=${integration[*]:-None}")
 }
 
+# Succeeds if one of these modules has a unit test without a tag.
+has_unit_tests() {
+  [ -n "$(cd "$root" && find "${@/%//src/test/java}" -name '*Test.java' -exec grep -L '^@Tag(' {} + 2>/dev/null)" ]
+}
+
 # Selects the tests of the modules in `modules`. Maven only builds the modules that they need.
 choose_modules() {
   local packages IFS=,
   packages=$(cd "$root" && find "${modules[@]/%//src/test/java}" \( -name '*Test.java' -o -name '*IT.java' \) -printf '%P\n' 2>/dev/null \
     | sed -E 's,[^/]*(Test|IT)\.java$,*\1,' | sort -u) || :
   [ -n "$packages" ] || { printf 'kvorum: there is no test to run\n'; exit; }
+  if [ $progress = module ] && ! has_unit_tests "${modules[@]}"; then
+    printf 'kvorum: there is no quick unit test in %s. Add --all for the other tests; ./kvorum check runs those of the source\n' "${modules[*]}"
+    exit
+  fi
   printf 'kvorum: testing %s\n' "${modules[*]}"
   arguments+=(-pl "${modules[*]}" -am)
   arguments+=("-Dtest=$(grep 'Test$' <<<"$packages"$'\nNoTest' | paste -sd,)" "-Dit.test=$(grep 'IT$' <<<"$packages"$'\nNoIT' | paste -sd,)")
@@ -119,7 +141,7 @@ choose_tier() {
   local unit_tests=slow
   [ $progress = module ] || fail 'give only one of --integration, --slice, --all and --soak'
   [[ $1 != @(--all|--soak) ]] || unit_tests='!(source | smoke | store | tools | kubernetes | packaging | fuzz)'
-  [[ " $tags  " == *" $2 "* ]] || fail "unknown tag $2; the tags are: $tags"
+  [[ $2 != fuzz || $1 = --soak ]] || fail 'fuzzing is in no slice; run ./kvorum test --soak fuzz'
   [ "$2" = unit ] || [ "$2" = fuzz ] || needs_tools=yes
   [[ $1 != @(--all|--soak) || $2 != ?(packaging) ]] || debian_tools+=("$arm64_emulator")
   groups=${2:-${tags// / | }} groups=${groups/unit/$unit_tests} progress=class
@@ -185,7 +207,7 @@ report() {
 }
 
 # Prints the slowest classes, those with failed or skipped tests, and the totals, from the reports that are newer than the file $1.
-# Fails if a test has failed, or none has run.
+# Fails with 1 if a test has failed, and with 2 if none has run.
 summarize() {
   find "$root" -path '*/target/*-reports/TEST-*.xml' -newer "$1" -exec grep -hm1 '<testsuite ' {} + | awk -v seconds=$SECONDS '
     function value(name) { match($0, " " name "=\"[^\"]*"); return substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 3) }
@@ -207,21 +229,24 @@ summarize() {
       if (skipped) print "kvorum: NOT TESTED: a program or a right is missing for tests in" skipping
       if (failed) print "kvorum: to repeat what failed: ./kvorum test" failing
       printf "kvorum: %d classes in %d:%02d min\n%d passed, %d failed, %d skipped\n", NR, seconds / 60, seconds % 60, passed, failed, skipped
-      exit failed || !(passed + skipped)
+      exit failed ? 1 : passed + skipped ? 0 : 2
     }'
 }
 
 # run_maven PROGRESS ARGUMENT...: runs three modules at a time. PROGRESS is the argument of filter_test_log.
 run_maven() {
-  local start=$root/target/test.start status=0
+  local start=$root/target/test.start status=0 summary=0
   touch "$start"
   # Failsafe would fail on an earlier run's summary in a module whose integration tests are not selected now.
   rm -f "$root"/{*,*/*}/target/failsafe-reports/failsafe-summary.xml
   maven -T 3 --fail-at-end -Dorg.slf4j.simpleLogger.showThreadName=true "${@:2}" 9>&- \
     | tee "$root/target/maven.log" | filter_test_log "$1" || status=$?
   [ $status = 0 ] || printf 'kvorum: FAILED. Modules that need a failed one were not tested. See target/maven.log and MODULE/target/*-reports\n'
-  summarize "$start" || [ $status != 0 ] || fail 'a test has failed, or none has run'
-  return $status
+  summarize "$start" || summary=$?
+  [[ $status = 0 && $summary != 0 ]] || return $status
+  [ $summary = 2 ] || fail 'a test has failed'
+  [[ $* != *-Dslices=* ]] || fail 'these slices have none of the tests that you have chosen; --all runs those of all slices'
+  fail 'no test has run, because none matches the arguments'
 }
 
 run_checks() {
@@ -242,16 +267,24 @@ run_checks() {
 run_tests() {
   local -A place=()
   local real='' newest='' needs_tools='' goal=verify groups='none() | smoke' progress=module names=() modules=() arguments=() own=()
-  local changed='' found
+  local changed='' gate='' slices=() found
   while [ $# -gt 0 ]; do
     case $1 in
       -h | --help) test_usage; return ;;
       --integration | --all | --soak)
-        [ "$1" != --integration ] || { found=$(slice_of_commit) && choose_slices always "$found"; } || exit
-        if [[ ${2:-} == [[:lower:]]* && ! -d $root/$2 ]]; then choose_tier "$1" "$2"; shift; else choose_tier "$1" ''; fi
+        [ "$1" != --integration ] || gate=yes
+        if [[ " $tags " == *" ${2:-} "* ]]; then choose_tier "$1" "$2"; shift; else choose_tier "$1" ''; fi
         ;;
-      --slice) choose_tier "$1" ''; choose_slices "${2:-}"; shift ;;
-      --changed) changed=$(git -C "$root" rev-parse --verify --quiet --abbrev-ref origin/main) || changed=main ;;
+      --slice | --slice=*)
+        [[ $1 = --slice && ${2:--} != -* ]] || fail "--slice needs its value after a space: always, or 1 to $(count_slices)"
+        choose_tier "$1" ''
+        slices=("$2")
+        shift
+        ;;
+      --changed)
+        [[ ${2:--} == -* || -d $root/$2 ]] || ! git -C "$root" cat-file -e "$2^{commit}" 2>/dev/null || fail "write --changed=$2"
+        changed=$(git -C "$root" rev-parse --verify --quiet --abbrev-ref origin/main) || changed=main
+        ;;
       --changed=?*) changed=${1#*=} ;;
       --prepare) get_all_tools; return ;;
       --kubernetes) real=yes ;;
@@ -265,7 +298,7 @@ run_tests() {
       -*) fail "unknown flag $1; Maven's arguments go after --. See ./kvorum test --help" ;;
       [[:upper:]]*) names+=("$1") ;;
       *)
-        found=$(modules_in "$1") || fail "$1 is neither a class nor a module; the modules are: $(all_modules | paste -sd' ')"
+        found=$(modules_in "$1") || reject "$1"
         mapfile -t -O ${#modules[@]} modules <<<"$found"
         ;;
     esac
@@ -275,10 +308,16 @@ run_tests() {
   [ -z "$real" ] || [ -z "$newest" ] || fail '--newest-kubernetes is a local Kubernetes, so it cannot be used with --kubernetes'
   [[ ${#names[@]} = 0 && -z $real || ${#modules[@]} = 0 && -z $changed ]] || fail 'modules and --changed cannot be used with classes or --kubernetes'
   if [ -n "$changed" ]; then
-    found=$(touched_modules "$changed") || fail "cannot compare this checkout with $changed"
+    found=$(touched_modules "$changed") || fail "cannot compare this checkout with $changed; fetch its history, or give --changed=REVISION"
     [ -n "$found" ] || [ ${#modules[@]} -gt 0 ] || { printf 'kvorum: no test depends on what differs from %s\n' "$changed"; return; }
     [ -z "$found" ] || mapfile -t -O ${#modules[@]} modules <<<"$found"
   fi
+  # A class that is named runs whatever its slice is.
+  if [[ -n $gate && ${#names[@]} = 0 && -z $real ]]; then
+    found=$(slice_of_commit) || exit
+    slices=(always "$found")
+  fi
+  [ ${#slices[@]} = 0 ] || choose_slices "${slices[@]}"
   [ -z "$real" ] || choose_kubernetes
   [ -z "$newest" ] || choose_newest_kubernetes
   find_jdk
