@@ -249,6 +249,8 @@ release_sboms() {
 release_test_input() {
   step 'the test input for later versions'
   (. "$root/e2e/tools.sh" && build_go_programs) || fail "cannot build the tests' etcdctl"
+  # Failsafe would fail on the summary of an earlier run.
+  rm -f "$root"/{*,*/*}/target/failsafe-reports/failsafe-summary.xml
   CI=true quiet_maven verify -Dquick -pl e2e/store,operator -am -Dtest=ReleasedPodsTest,ReleasedRecordsTest -Dit.test=ReleasedDataIT \
     -Dgroups='none()|store' -Drelease.keep="$work/$version"
   git -C "$root" rev-parse HEAD >"$work/$version/commit"
