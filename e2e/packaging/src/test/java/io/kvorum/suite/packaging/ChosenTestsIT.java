@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// What `./kvorum test` asks of Maven, and what it says about arguments that it cannot use.
 @Tag("packaging")
-final class TestCommandIT {
+final class ChosenTestsIT {
   private static ScratchCheckout checkout;
 
   @BeforeAll
@@ -97,7 +97,8 @@ final class TestCommandIT {
         """
         find_jdk() { :; }; lock_builds() { :; }; get_all_tools() { :; }
         maven() { echo "[main] [ERROR] $*"; }
-        run_tests\s"""
-            + arguments);
+        run_tests %s
+        """
+            .formatted(arguments));
   }
 }
