@@ -27,8 +27,9 @@ import org.jspecify.annotations.Nullable;
 /// kubeconfig. They differ only in how a test reaches a member and injects a fault.
 abstract class Kubernetes implements AutoCloseable {
 
-  /// It must exceed the `--timeout` of every `kubectl wait`, which says what has not happened.
-  static final Duration COMMAND_BOUND = Duration.ofMinutes(5);
+  /// A command of the plugin may wait for a whole operation, such as a recovery. This also exceeds
+  /// the `--timeout` of every `kubectl wait`, which says what has not happened.
+  static final Duration COMMAND_BOUND = BackupFixture.BOUND;
 
   static final String OPERATOR_NAMESPACE = "kvorum-system";
   static final int CLIENT_PORT = 2379;
