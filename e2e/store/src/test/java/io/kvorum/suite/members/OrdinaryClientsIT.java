@@ -86,10 +86,12 @@ final class OrdinaryClientsIT {
     cluster.close();
   }
 
+  /// The two waits count only after a second, so they would measure the speed of this machine.
   @AfterEach
   void noProtectionHasActed() throws IOException {
     assertThat(Http.get(cluster.member(0).clientUrl() + "/metrics").body().lines())
         .filteredOn(line -> line.startsWith("kvorum_protections_total"))
+        .filteredOn(line -> !line.matches(".*\"(write|memory)_wait\".*"))
         .isNotEmpty()
         .allMatch(line -> line.matches(".* 0(\\.0)?"));
   }
