@@ -9,6 +9,7 @@ import io.kvorum.node.proto.tenancy.TenantLimits;
 import io.kvorum.suite.history.StoreClient;
 import io.kvorum.suite.members.MemberProcess;
 import io.kvorum.suite.members.ProxyProcess;
+import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -20,9 +21,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// etcd's Go client keeps many leases on one stream to a follower. The members are 5 ms apart, and
-/// the leader dies meanwhile. `KeepAlivesTest` is the gate's case.
+/// the leader dies meanwhile.
 ///
-/// It runs alone: the renewals need most of two cores.
+/// It runs alone, because a soak's renewals need most of two cores. The gate has a fifth of the
+/// leases. That is still more than a follower renews if it waits for the leader after each.
 @Isolated
 @Tag("store")
 final class ManyLeasesIT {
@@ -33,7 +35,8 @@ final class ManyLeasesIT {
   /// A tenant may have 20,000 leases.
   @ParameterizedTest
   @CsvSource({"50000, true, ''", "20000, false, tenant", "50000, false, ''"})
-  void noLeaseIsLost(int count, boolean proxied, String user) throws IOException {
+  void noLeaseIsLost(int inSoak, boolean proxied, String user) throws IOException {
+    int count = Effort.choose(inSoak / 5, inSoak);
     try (var cluster = new FaultyCluster(directory, 3);
         var proxy = new ProxyProcess(directory)) {
       cluster.start();
