@@ -10,16 +10,16 @@ import io.kvorum.testkit.Program;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /// The operator, the members and the Jobs each get a tenth of a CPU, as from a LimitRange. They are
 /// slow, but nothing is given up or restarted.
 @Tag("kubernetes")
-@Order(1) // It waits for minutes: no run shall end with it alone.
+@Isolated // Beside other classes, its Pods would not even get their tenth.
 final class CpuLimitIT {
 
   private static final List<String> CLUSTERS = List.of("plain", "secure");

@@ -45,10 +45,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /// The life of a large cluster under the operator, with enforced memory limits. A client writes and
 /// compacts throughout. It needs about six times `-Dsuite.megabytes` of disk.
 @Tag("kubernetes")
+@Isolated // Its members warm up and compile as shipped, which starves other classes.
 final class LargeClusterIT {
   private static final int MEGABYTES = Integer.getInteger("suite.megabytes", 200);
   private static final String MEMORY = System.getProperty("suite.memory", "1Gi");
