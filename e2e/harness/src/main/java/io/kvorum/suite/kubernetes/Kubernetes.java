@@ -3,6 +3,8 @@ package io.kvorum.suite.kubernetes;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import io.kvorum.suite.charts.KubernetesTools;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Http;
@@ -20,6 +22,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import org.yaml.snakeyaml.Yaml;
 
 /// A Kubernetes with the operator installed. Tests use it through kubectl, in one namespace.
 ///
@@ -112,9 +115,16 @@ abstract class Kubernetes implements AutoCloseable {
     signal(container, "KILL");
   }
 
-  /// Applies a StoreCluster with these fields in its spec.
+  /// Applies a StoreCluster with these fields in its spec. Unless they choose TLS for clients, it
+  /// is open to the tests' plaintext clients, as an import is by default. A test of the defaults
+  /// calls [#apply(String, String, String)].
   void applyCluster(String name, String spec) {
-    apply("StoreCluster", name, spec);
+    ObjectNode fields = JSON.valueToTree(new Yaml().load("{" + spec + "}"));
+    if (fields.at("/bootstrap/importFrom").isMissingNode()) {
+      fields.withObject("/tls/client").putIfAbsent("source", TextNode.valueOf("None"));
+    }
+    String json = fields.toString();
+    apply("StoreCluster", name, json.substring(1, json.length() - 1));
   }
 
   /// Applies an object of one of Kvorum's kinds.

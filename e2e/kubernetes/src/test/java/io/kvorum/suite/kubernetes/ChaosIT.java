@@ -34,7 +34,7 @@ final class ChaosIT {
       apiVersion: kvorum.io/v1beta1
       kind: StoreCluster
       metadata: {name: chaos}
-      spec: {replicas: 3, failurePolicy: {replaceAfter: 10s}}
+      spec: {replicas: 3, tls: {client: {source: None}}, failurePolicy: {replaceAfter: 10s}}
       """;
 
   private enum Fault {
@@ -61,7 +61,7 @@ final class ChaosIT {
     NO_IMAGE("{'image':{'repository':'example.org/stroe'}}"),
     NO_SECRET("{'tls':{'peer':{'source':'Secret','secretRef':{'name':'none'}}}}"),
     PAUSED("{'paused':true}"),
-    UNDO("{'replicas':3,'podTemplate':null,'image':null,'tls':null,'paused':null}");
+    UNDO("{'replicas':3,'podTemplate':null,'image':null,'tls':{'peer':null},'paused':null}");
 
     private final String spec;
 

@@ -103,6 +103,7 @@ final class ClusterRelease implements AutoCloseable {
         """
         spec:
           replicas: %d
+          tls: {client: {source: None}}
           inheritedMetadata: {labels: {edition: v%d}}
           storage: {storageClassName: %s}
           podTemplate: {spec: {nodeSelector: {%s: %s}}}

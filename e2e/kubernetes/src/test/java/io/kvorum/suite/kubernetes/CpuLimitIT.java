@@ -122,7 +122,7 @@ final class CpuLimitIT {
             name,
             LIMITS,
             name.equals("plain")
-                ? "tls: {peer: {source: None}}"
+                ? "tls: {peer: {source: None}, client: {source: None}}"
                 : "tls: {client: {source: Operator}}\n  auth: {}");
   }
 

@@ -49,7 +49,8 @@ import java.util.function.Function;
 /// port with TLS. It serves what the operator needs to form a cluster and to observe it.
 final class FakeMembers implements ResourceEventHandler<Pod>, AutoCloseable {
   /// The spec of a StoreCluster with such Pods.
-  static final String SPEC = "podTemplate: {spec: {schedulerName: none}}";
+  static final String SPEC =
+      "tls: {client: {source: None}}, podTemplate: {spec: {schedulerName: none}}";
 
   private static final int ADMIN_PORT = 2382;
   private static final String RUNNING =

@@ -64,12 +64,16 @@ final class HelmWaitIT {
     }
   }
 
+  private static String values(String spec) {
+    return "spec: {tls: {client: {source: None}}, %s}".formatted(spec);
+  }
+
   private String plan(String name, String spec) {
     String manifest =
         Kubernetes.mustSucceed(
             KubernetesTools.helm("template", name, Chart.CLUSTER.directory().toString())
                 .with("--namespace=" + kubernetes.namespace(), "--values=-"),
-            "spec: {%s}".formatted(spec));
+            values(spec));
     return Kubernetes.mustSucceed(kubernetes.plugin("plan", "-f", "-"), manifest);
   }
 
@@ -89,7 +93,7 @@ final class HelmWaitIT {
         .with("--kubeconfig=" + kubernetes.kubeconfig(), "--namespace=" + kubernetes.namespace())
         .with("--values=-", "--wait", "--timeout=" + ClusterFixture.SETTLES.toSeconds() + "s")
         .run(
-            "spec: {%s}".formatted(spec).getBytes(StandardCharsets.UTF_8),
+            values(spec).getBytes(StandardCharsets.UTF_8),
             ClusterFixture.SETTLES.plus(Kubernetes.COMMAND_BOUND));
   }
 }

@@ -27,7 +27,8 @@ final class InstallationIT {
   private static final String LEAST =
       "watchNamespaces: [default]\nrbac: {secrets: {access: None}}\n";
 
-  private static final String PLAINTEXT = "spec: {replicas: 1, tls: {peer: {source: None}}}";
+  private static final String PLAINTEXT =
+      "spec: {replicas: 1, tls: {peer: {source: None}, client: {source: None}}}";
 
   @Test
   void helm_keepsTheDataThroughAnUninstall_andKustomizeAndTheExamplesAreTaken(

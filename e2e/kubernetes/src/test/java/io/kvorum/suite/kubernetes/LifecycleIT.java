@@ -21,6 +21,7 @@ final class LifecycleIT {
         name: demo
       spec:
         replicas: 1
+        tls: {client: {source: None}}
         storage:
           size: 1Gi
       """;

@@ -35,7 +35,7 @@ final class MonitoringIT {
       apiVersion: kvorum.io/v1beta1
       kind: StoreCluster
       metadata: {name: monitored}
-      spec: {replicas: 3, %s}
+      spec: {replicas: 3, tls: {client: {source: None}}, %s}
       """;
 
   /// A schedule has its series before its first run, which is on a leap day.

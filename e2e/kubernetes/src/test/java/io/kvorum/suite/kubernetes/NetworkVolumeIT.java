@@ -22,7 +22,7 @@ final class NetworkVolumeIT {
       apiVersion: kvorum.io/v1beta1
       kind: StoreCluster
       metadata: {name: cloud}
-      spec: {replicas: 3, storage: {storageClassName: network}}
+      spec: {replicas: 3, tls: {client: {source: None}}, storage: {storageClassName: network}}
       """;
 
   @Test

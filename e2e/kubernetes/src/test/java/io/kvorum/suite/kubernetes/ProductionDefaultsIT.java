@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// An installation by Helm, with none of the savings of the other tests. Both charts have their
-/// default values, the JVMs have the shipped flags, and members warm up.
+/// default values, apart from TLS for clients. The JVMs have the shipped flags, and members warm
+/// up.
 @Tag("kubernetes")
 final class ProductionDefaultsIT {
 
@@ -24,7 +25,8 @@ final class ProductionDefaultsIT {
         LocalKubernetes.start(
             directory.resolve("state"), up -> up.with("--no-operator", "--warm-up").asShipped())) {
       Chart.OPERATOR.install(kubernetes.kubeconfig(), "{}", "--wait");
-      try (var cluster = new ClusterFixture(kubernetes, "demo", 3, Chart.CLUSTER.render("{}"))) {
+      String manifest = Chart.CLUSTER.render("spec: {tls: {client: {source: None}}}");
+      try (var cluster = new ClusterFixture(kubernetes, "demo", 3, manifest)) {
         cluster.act("lose the leader", 3, () -> cluster.deletePodAndVolume(cluster.leader()));
         cluster.act("back up", 3, () -> backUp(kubernetes));
         cluster.checkHistory();

@@ -20,7 +20,7 @@ final class ScalingIT {
         apiVersion: kvorum.io/v1beta1
         kind: StoreCluster
         metadata: {name: demo}
-        spec: {replicas: 3}
+        spec: {replicas: 3, tls: {client: {source: None}}}
         """;
     try (var cluster = new ClusterFixture(kubernetes, "demo", 3, manifest)) {
       cluster.act("scale 3 to 5", 5, () -> cluster.scale(5));

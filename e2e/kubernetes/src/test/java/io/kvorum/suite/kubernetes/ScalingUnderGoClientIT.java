@@ -33,6 +33,7 @@ final class ScalingUnderGoClientIT {
         name: demo
       spec:
         replicas: 5
+        tls: {client: {source: None}}
         storage:
           size: 1Gi
       """;

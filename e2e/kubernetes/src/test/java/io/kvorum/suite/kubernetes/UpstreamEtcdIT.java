@@ -26,6 +26,7 @@ final class UpstreamEtcdIT {
         image:
           repository: quay.io/coreos/etcd
           command: ["etcd"]
+        tls: {client: {source: None}}
         storage:
           size: 1Gi
       """;
