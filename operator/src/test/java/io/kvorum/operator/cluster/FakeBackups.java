@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /// The schedule and the backup Jobs of one [ClusterSimulation], with the real [SchedulePlanner].
 ///
@@ -41,7 +42,7 @@ final class FakeBackups {
               """,
               StoreBackupSchedule.class));
 
-  private final FakeBucket bucket;
+  private FakeBucket bucket;
   private final ClusterSimulation world;
 
   /// The drills and clones that run elsewhere, of which only the backups are simulated.
@@ -59,6 +60,9 @@ final class FakeBackups {
 
   /// Whether the Jobs cannot reach the bucket.
   boolean jobsFail;
+
+  /// What the last restore Job has read from a bucket, until members start on it.
+  FakeBucket.@Nullable Cluster restored;
 
   FakeBackups(FakeBucket bucket, ClusterSimulation world) {
     this.bucket = bucket;
@@ -80,6 +84,14 @@ final class FakeBackups {
   void apply(StoreBackupSchedule schedule) {
     settings = new ScheduleSettings(schedule);
     wakeAt = Instant.MIN;
+  }
+
+  /// The Jobs reach another bucket from now on.
+  void saveTo(FakeBucket other) {
+    bucket = other;
+    cluster = cluster.savingTo(other);
+    other.sites.clear();
+    other.sites.add(this);
   }
 
   void write() {
@@ -199,7 +211,9 @@ final class FakeBackups {
     if (seenId.equals(world.clusterId())) {
       return;
     }
-    if (!seenId.isEmpty()) {
+    if (restored != null) {
+      startOn(restored);
+    } else if (!seenId.isEmpty()) {
       RecoveryRecord recovery = world.kubernetes.clusterRecord.origin().committedRecovery();
       cluster.replace(
           recovery != null && recovery.inPlace() ? bucket.oldest(cluster) : cluster.data);
@@ -210,6 +224,17 @@ final class FakeBackups {
     }
     oldVolumes = cluster.data;
     seenId = world.clusterId();
+  }
+
+  private void startOn(FakeBucket.Cluster copy) {
+    if (seenId.isEmpty()) {
+      copy.site = cluster.site;
+      cluster = copy.savingTo(bucket);
+    } else {
+      cluster.replace(copy.data);
+      cluster.ancestors.addAll(copy.ancestors);
+    }
+    restored = null;
   }
 
   private ScheduleDecision plan(List<ObservedSchedule.Run> runs) {

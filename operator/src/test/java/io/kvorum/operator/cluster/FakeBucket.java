@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -61,10 +62,10 @@ final class FakeBucket {
 
   /// A StoreCluster with its data and its schedule.
   final class Cluster {
-    final String uid = newId();
+    final String uid;
     final List<String> ancestors = new ArrayList<>();
     String id = newId();
-    String site = uid;
+    String site;
     String owner = OWNER;
 
     Data data = Data.EMPTY;
@@ -82,6 +83,12 @@ final class FakeBucket {
     private List<BackupName> restoredBackups = List.of();
 
     Cluster() {
+      this(newId());
+    }
+
+    private Cluster(String uid) {
+      this.uid = uid;
+      site = uid;
       clusters.put(uid, this);
     }
 
@@ -96,8 +103,8 @@ final class FakeBucket {
 
     void write() {
       var writes = (BitSet) data.writes().clone();
-      writtenAt.put(serial, site);
-      writes.set(serial++);
+      writtenAt.put(serial.get(), site);
+      writes.set(serial.getAndIncrement());
       data = new Data(writes, data.revision() + 1, data.savedAt());
     }
 
@@ -109,6 +116,18 @@ final class FakeBucket {
       clone.superseded = superseded;
       clone.supersededBy = supersededBy;
       return clone;
+    }
+
+    /// The same cluster, after its schedule has got another destination.
+    Cluster savingTo(FakeBucket other) {
+      Cluster moved = other.new Cluster(uid);
+      moved.id = id;
+      moved.site = site;
+      moved.data = data;
+      moved.ancestors.addAll(ancestors);
+      moved.original = original;
+      moved.restoredBackups = restoredBackups;
+      return moved;
     }
 
     /// A person confirms a restore in place or a recovery.
@@ -139,7 +158,7 @@ final class FakeBucket {
   private final Map<String, Cluster> clusters = new HashMap<>();
   private final Map<String, Timeline> timelines = new TreeMap<>();
   private final Map<BackupName, Data> truth = new HashMap<>();
-  private final Map<Integer, String> writtenAt = new HashMap<>();
+  private final Map<Integer, String> writtenAt;
 
   /// Retention leaves the last sequence number of a timeline.
   private final Map<String, Long> sequences = new HashMap<>();
@@ -150,10 +169,21 @@ final class FakeBucket {
   private final Set<Bug> bugs = EnumSet.noneOf(Bug.class);
   private final BitSet waived = new BitSet();
   final List<FakeBackups> sites = new ArrayList<>();
-  private int serial = 1;
+  private final AtomicInteger serial;
 
   /// Whether a person has chosen another cluster than production.
   private boolean isChosen;
+
+  FakeBucket() {
+    serial = new AtomicInteger(1);
+    writtenAt = new HashMap<>();
+  }
+
+  /// Another prefix of the same bucket. No ID and no write has the same number in both.
+  FakeBucket(FakeBucket sibling) {
+    serial = sibling.serial;
+    writtenAt = sibling.writtenAt;
+  }
 
   void plant(Bug bug) {
     bugs.add(bug);
@@ -162,20 +192,20 @@ final class FakeBucket {
   /// Creates a cluster from the newest backup. If that is unclear, a person takes the first
   /// candidate.
   Cluster restore() {
+    return ancestry().candidates().stream()
+        .findFirst()
+        .map(source -> restore(source, source.backups().getLast()))
+        .orElseGet(Cluster::new);
+  }
+
+  /// Creates a cluster from one backup.
+  Cluster restore(Timeline source, BackupName backup) {
     var cluster = new Cluster();
-    for (Timeline source : ancestry().candidates().stream().limit(1).toList()) {
-      cluster.data = newest(source);
-      cluster.original = clusters.get(source.writer());
-      cluster.restoredBackups = source.backups();
-      cluster.ancestors.add(
-          source.id()
-              + "/"
-              + source.sequence()
-              + "/"
-              + source.revision()
-              + "/"
-              + source.revision());
-    }
+    cluster.data = data(backup);
+    cluster.original = clusters.get(source.writer());
+    cluster.restoredBackups = source.backups();
+    cluster.ancestors.add(
+        "%s/%d/%d/%3$d".formatted(source.id(), backup.sequence(), backup.revision()));
     return cluster;
   }
 
@@ -317,7 +347,7 @@ final class FakeBucket {
             0,
             BackupName.tag(cluster.owner),
             newId());
-    lastUploads.put(own.id(), serial++);
+    lastUploads.put(own.id(), serial.getAndIncrement());
     truth.put(name, new Data(cluster.data.writes(), revision, now));
     return name;
   }
@@ -405,7 +435,7 @@ final class FakeBucket {
     }
   }
 
-  private Ancestry ancestry() {
+  Ancestry ancestry() {
     return new Ancestry(List.copyOf(timelines.values()));
   }
 
@@ -418,6 +448,6 @@ final class FakeBucket {
   }
 
   private String newId() {
-    return Integer.toHexString(serial++);
+    return Integer.toHexString(serial.getAndIncrement());
   }
 }

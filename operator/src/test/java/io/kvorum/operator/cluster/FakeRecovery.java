@@ -31,6 +31,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// What a [ClusterSimulation] has for restores, recoveries and suspensions: Jobs, and the Pods and
@@ -86,6 +87,9 @@ final class FakeRecovery {
 
   /// The volumes that a Job has filled and no member has started on, with their source.
   private final Map<Volume, String> filled = new HashMap<>();
+
+  /// Gives a Job that would succeed the result that it has with real backups.
+  UnaryOperator<RestoreJobState> withBackups = state -> state;
 
   String clusterId = "c1";
   boolean nextJobFails;
@@ -265,15 +269,21 @@ final class FakeRecovery {
           .as("the Pods beside %s", job.step)
           .doesNotContainKey(job.step.survivor());
     }
-    if (!filled.computeIfAbsent(target, _ -> job.source).equals(job.source)) {
+    if (!filled.getOrDefault(target, job.source).equals(job.source)) {
       return new RestoreJobState.Failed(
           job.uid, Reason.DATA_DIR_NOT_EMPTY, "it holds another restore");
     }
-    return new RestoreJobState.Succeeded(
-        job.uid,
-        new RestoredData(
-            job.source, 42, null, "c-" + job.step.member(), "1s", null, restoredAncestors),
-        room(job));
+    RestoreJobState done =
+        new RestoreJobState.Succeeded(
+            job.uid,
+            new RestoredData(
+                job.source, 42, null, "c-" + job.step.member(), "1s", null, restoredAncestors),
+            room(job));
+    RestoreJobState result = recovers ? done : withBackups.apply(done);
+    if (result instanceof RestoreJobState.Succeeded) {
+      filled.put(target, job.source);
+    }
+    return result;
   }
 
   /// Gives the Job a node, if one fits. Where room is scarce, the volume stays on that node.
