@@ -409,12 +409,13 @@ spec:
                         - name
                         type: object
                       bumpRevision:
-                        default: 0
+                        default: 1000000000
                         description: Keeps clients from trusting what they cached
                           before the restore. The revision starts this far above all
                           backups in the destination, and all earlier ones count as
                           compacted. So a watch that resumes fails, and its client
-                          reads the keys again. Use 1000000000 behind a kube-apiserver.
+                          reads the keys again. 0 turns that off, and keeps the history.
+                          A cluster that starts empty begins at revision 1.
                         format: int64
                         maximum: 1.0E15
                         minimum: 0.0

@@ -106,11 +106,11 @@ public record BootstrapSpec(
           @JsonPropertyDescription(
               "StartEmpty starts an empty cluster if the destination was read and holds no backup. So one manifest is right on the first day and after a disaster. It has no effect with clusterID.")
           IfEmpty ifEmpty,
-      @Default("0")
+      @Default("1000000000")
           @Min(0)
           @Max(Api.LARGEST_BUMP)
           @JsonPropertyDescription(
-              "Keeps clients from trusting what they cached before the restore. The revision starts this far above all backups in the destination, and all earlier ones count as compacted. So a watch that resumes fails, and its client reads the keys again. Use 1000000000 behind a kube-apiserver.")
+              "Keeps clients from trusting what they cached before the restore. The revision starts this far above all backups in the destination, and all earlier ones count as compacted. So a watch that resumes fails, and its client reads the keys again. 0 turns that off, and keeps the history. A cluster that starts empty begins at revision 1.")
           Long bumpRevision,
       @JsonPropertyDescription("Customizes the Job that restores. Default: as in backupRef.")
           @Nullable JobSpec job) {}

@@ -335,10 +335,8 @@ public final class VolumeJobs {
   }
 
   private static void bump(CtlJob job, long revisions) {
-    if (revisions > 0) {
-      job.flag("bump-revision", revisions);
-      job.flag("mark-compacted", true);
-    }
+    job.flag("bump-revision", revisions);
+    job.flag("mark-compacted", revisions > 0 ? true : null);
   }
 
   /// The cluster's schedules, by name.

@@ -106,6 +106,14 @@ final class RecoveryStepsTest {
                 + " --if-missing=true --result-file=/dev/termination-log");
   }
 
+  @ParameterizedTest
+  @CsvSource({"'', 1000000000", "', file: etcd.db', 1000000000", "', bumpRevision: 0', 0"})
+  void restore_bumpsTheRevision_unlessTheSpecSaysZero(String more, long bump)
+      throws InterruptedException {
+    perform(BUCKET + more, RESTORE);
+    assertThat(arguments(podOfJob())).contains("--bump-revision=" + bump);
+  }
+
   /// The new member's volume may have no room for a backup beside the restored data.
   @ParameterizedTest
   @CsvSource({"WaitForFirstConsumer, 1", "Immediate, 0"})
@@ -181,7 +189,7 @@ final class RecoveryStepsTest {
     perform(BUCKET + ", file: etcd/x.db", RESTORE);
     assertThat(arguments(podOfJob()))
         .contains("s3://old/prod/etcd/x.db")
-        .noneMatch(each -> each.contains("bump"));
+        .contains("--bump-revision=1000000000");
   }
 
   @Test
@@ -236,7 +244,9 @@ final class RecoveryStepsTest {
   void recovery_mayDoWithoutSavingAndRaising() throws InterruptedException {
     has(OURS + "storeoperations/op", "spec: {recoverQuorum: {savePolicy: Never, bumpRevision: 0}}");
     perform("", RECOVER);
-    assertThat(arguments(podOfJob())).noneMatch(each -> each.matches("--(save|bump|mark).*"));
+    assertThat(arguments(podOfJob()))
+        .filteredOn(each -> each.matches("--(save|bump|mark).*"))
+        .containsExactly("--bump-revision=0");
   }
 
   private static Step.CreatePod pod(PodState.Role role) {

@@ -174,7 +174,8 @@ final class BackupFailuresIT {
 
     killDuringTheDownload(
         "moved",
-        "bootstrap: {restore: {file: etcd.db, %s}}".formatted(BackupFixture.bucket(s3, "moved")));
+        "bootstrap: {restore: {file: etcd.db, bumpRevision: 0, %s}}"
+            .formatted(BackupFixture.bucket(s3, "moved")));
 
     try (var store = new StoreContents(trial.awaitEndpoint("moved"))) {
       assertThat(store.read(revisions)).isEqualTo(saved);

@@ -97,7 +97,9 @@ abstract class CloudBackupScenario {
       kubernetes.kubectl("delete", "secret/cloud");
       applySecret(cloud.reader());
       trial.applyCluster(
-          "timed", "bootstrap: {restore: {%s, at: {time: '%s'}}}".formatted(destination, time));
+          "timed",
+          "bootstrap: {restore: {%s, bumpRevision: 0, at: {time: '%s'}}}"
+              .formatted(destination, time));
       try (var restored = new StoreContents(trial.awaitEndpoint("timed"))) {
         assertThat(restored.revision()).isEqualTo(atTime);
         assertThat(restored.read(List.of(atTime))).isEqualTo(origin.read(List.of(atTime)));

@@ -80,7 +80,8 @@ final class CpuLimitIT {
 
       backUp(kubernetes, "new");
       tell("it is backed up");
-      trial.applyCluster("copy", LIMITS, "bootstrap: {restore: {backupRef: {name: new}}}");
+      trial.applyCluster(
+          "copy", LIMITS, "bootstrap: {restore: {backupRef: {name: new}, bumpRevision: 0}}");
       try (var copy = new StoreContents(trial.awaitEndpoint("copy"))) {
         tell("it is restored");
         assertThat(copy.keys(last)).isEqualTo(written);

@@ -192,7 +192,9 @@ final class ScheduledBackupIT {
 
   private void restore(String name, String more) {
     trial.applyCluster(
-        name, "bootstrap: {restore: {%s%s}}".formatted(BackupFixture.bucket(s3, "backups"), more));
+        name,
+        "bootstrap: {restore: {bumpRevision: 0, %s%s}}"
+            .formatted(BackupFixture.bucket(s3, "backups"), more));
   }
 
   /// The cluster says that it has this revision, and equals the old one there. Returns its

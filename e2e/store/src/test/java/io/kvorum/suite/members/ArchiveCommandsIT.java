@@ -202,7 +202,7 @@ final class ArchiveCommandsIT {
 
   private void restore(String uri, MemberCluster to, String... more) throws IOException {
     MemberProcess member = to.member(0);
-    var words = new ArrayList<>(List.of("restore", uri));
+    var words = new ArrayList<>(List.of("restore", uri, "--bump-revision=0"));
     words.add("--name=" + member.name());
     words.add("--data-dir=" + member.dataDirectory());
     words.add("--initial-cluster=" + to.initialCluster());

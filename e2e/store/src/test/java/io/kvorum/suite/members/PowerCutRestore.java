@@ -73,6 +73,7 @@ final class PowerCutRestore implements AutoCloseable {
             .with("restore")
             .with(source)
             .with(
+                "--bump-revision=0",
                 "--if-missing",
                 "--work-dir=" + directory,
                 "--data-dir=" + member.dataDirectory(),

@@ -3,6 +3,7 @@ package io.kvorum.node.ctl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.etcdformat.BackupFile;
+import io.kvorum.node.net.json.JsonTrees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 final class DataDirectoryCommandsTest {
   private static final String COMPACTED = "--mark-compacted";
+  private static final String NO_BUMP = "--bump-revision=0";
 
   @TempDir Path directory;
 
@@ -58,13 +60,41 @@ final class DataDirectoryCommandsTest {
         .contains("is Kvorum's");
   }
 
+  @Test
+  void restore_bumpsAndCompacts_unlessItIsToldNotTo() throws IOException {
+    Path backup = directory.resolve("empty.db");
+    BackupFile.writeEmpty(backup);
+    String archive = Files.createDirectory(directory.resolve("archive")).toString();
+    String plain = directory.resolve("plain").toString();
+
+    succeed("restore", archive, "--or-empty", "--bump-revision=7", COMPACTED, data("empty"));
+    succeed("restore", backup.toString(), data("plain"), NO_BUMP);
+    succeed("restore", backup.toString(), data("file"));
+    succeed("restore", plain, "--from-data-dir", "--save-to=" + archive, data("copy"));
+    succeed("restore", archive, data("archived"));
+    succeed("restore", archive, data("chosen"), "--bump-revision=7");
+
+    assertThat(Stream.of("empty", "plain", "file", "copy", "archived", "chosen"))
+        .map(name -> JsonTrees.parseObject(succeed("inspect", data(name), "-w", "json").output()))
+        .map(json -> json.findValue("revision") + " " + json.findValue("compactRevision"))
+        .containsExactly(
+            "1 null",
+            "1 null",
+            "1000000001 1000000001",
+            "1000000001 1000000001",
+            "1000000001 1000000001",
+            "8 8");
+    assertThat(CommandRun.of("restore", archive, data("open"), COMPACTED + "=false").errors())
+        .contains("must be set together");
+  }
+
   /// The cluster has a backup at revision 1, and one after a promotion.
   @Test
   void earlierBackup_isBumpedPastTheLaterOnes() throws IOException {
     Path backup = directory.resolve("empty.db");
     BackupFile.writeEmpty(backup);
     String archive = Files.createDirectory(directory.resolve("archive")).toString();
-    succeed("restore", backup.toString(), data("early"));
+    succeed("restore", backup.toString(), data("early"), NO_BUMP);
     succeed("restore", backup.toString(), data("late"), "--bump-revision=5000", COMPACTED);
     for (String name : List.of("early", "late")) {
       String from = directory.resolve(name).toString();
@@ -87,6 +117,9 @@ final class DataDirectoryCommandsTest {
     String two = "--initial-cluster=default=http://localhost:2380,other=http://localhost:2381";
     assertThat(restore.apply(List.of(data("first"), two)).errors())
         .contains("set --bump-from=5001 for every member");
+    assertThat(restore.apply(List.of(data("first"), two, "--bump-revision=5001")).errors())
+        .as("a bump that leaves no room for the writes after the last backup")
+        .contains("set --bump-from=5001 for every member");
     assertThat(restore.apply(List.of(data("first"), two, "--bump-from=5001")).exitCode()).isZero();
   }
 
@@ -97,7 +130,7 @@ final class DataDirectoryCommandsTest {
     BackupFile.writeEmpty(backup);
     String archive = Files.createDirectory(directory.resolve("archive")).toString();
     String old = directory.resolve("old").toString();
-    succeed("restore", backup.toString(), data("old"));
+    succeed("restore", backup.toString(), data("old"), NO_BUMP);
     succeed("restore", old, "--from-data-dir", "--save-to=" + archive, data("copy"));
     Function<Integer, CommandRun> restore =
         revision ->

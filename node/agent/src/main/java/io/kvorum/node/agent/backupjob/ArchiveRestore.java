@@ -65,6 +65,9 @@ final class ArchiveRestore {
                 restore /backups --time 2027-03-01T09:30:00Z --data-dir demo.etcd
                 restore old.etcd --from-data-dir --data-dir new.etcd
 
+              The new store continues a billion revisions later, without the older history, so a
+              watch that resumes gets an error and misses no write.
+
               If an object is damaged, it fails and names the newest revision that it can restore.
               """);
 
@@ -84,8 +87,7 @@ final class ArchiveRestore {
           BackupCommands.saveFirst(run, run.flags().values().text("save-first").equals("delta"));
         }
         long beganNanos = System.nanoTime();
-        Path file = source.fetch(report);
-        restored = restoreFile(run, pastAllBackups(request, source), file, source);
+        restored = fetchAndRestore(run, request, source, report);
         long millis = Duration.ofNanos(System.nanoTime() - beganNanos).toMillis();
         report.put("restoreSeconds", millis / 1_000.0);
       } else {
@@ -114,6 +116,27 @@ final class ArchiveRestore {
               .formatted(revision, restored.keys(), restored.leases(), clusterId));
       return report;
     }
+  }
+
+  private static RestoreResult fetchAndRestore(
+      ArchiveRun run, RestoreRequest request, RestoreSource source, ArchiveReport report) {
+    if (source.startsEmpty()) {
+      report.put("uri", "nothing: " + source.uri() + " was empty");
+      // Revision 1 tells that no client has written.
+      return restoreFile(run, request.withoutBump(), emptyFile(run), source);
+    }
+    Path file = source.fetch(report);
+    return restoreFile(run, pastAllBackups(request, source), file, source);
+  }
+
+  private static Path emptyFile(ArchiveRun run) {
+    Path file = run.work().newPath("empty.db");
+    try {
+      BackupFile.writeEmpty(file);
+    } catch (IOException e) {
+      throw ArchiveException.of(file, e);
+    }
+    return file;
   }
 
   /// A later backup shows revisions that clients have seen, as after a promotion.

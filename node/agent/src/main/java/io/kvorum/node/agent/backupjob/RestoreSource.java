@@ -50,6 +50,11 @@ sealed interface RestoreSource extends AutoCloseable {
 
   String uri();
 
+  /// Whether the source was read and has nothing, and an empty store was asked for in that case.
+  default boolean startsEmpty() {
+    return false;
+  }
+
   /// Returns a local file in etcd's format, and reports where it comes from.
   Path fetch(ArchiveReport report);
 
@@ -146,12 +151,14 @@ sealed interface RestoreSource extends AutoCloseable {
     }
 
     @Override
-    public Path fetch(ArchiveReport report) {
-      if (run.flags().values().on("or-empty")
+    public boolean startsEmpty() {
+      return run.flags().values().on("or-empty")
           && destination.list("").stream()
-              .noneMatch(object -> object.name().matches(".*(/(full|delta|manifests)/.*|\\.db)"))) {
-        return fetchEmpty(report);
-      }
+              .noneMatch(object -> object.name().matches(".*(/(full|delta|manifests)/.*|\\.db)"));
+    }
+
+    @Override
+    public Path fetch(ArchiveReport report) {
       Catalog catalog;
       try {
         catalog = catalog(report);
@@ -208,7 +215,7 @@ sealed interface RestoreSource extends AutoCloseable {
     }
 
     /// Several members must get the same revision while the archive may grow. So their bump cannot
-    /// count from its end.
+    /// count from its end. Half of the bump is kept for the writes after that end.
     private void requireSufficientBump(long revision) {
       RestoreRequest request = new OfflineFlags(run.flags().values()).restore();
       long bump = request.options().bumpRevision();
@@ -216,7 +223,7 @@ sealed interface RestoreSource extends AutoCloseable {
         return;
       }
       long highest = highestRevision();
-      if (bump <= highest - revision) {
+      if (highest - revision > bump / 2) {
         throw new ArchiveException(
             Reason.OUT_OF_RANGE,
             "a backup has revision %d, so watchers would miss writes; set --bump-from=%1$d for every member"
@@ -233,17 +240,6 @@ sealed interface RestoreSource extends AutoCloseable {
       BackupName last =
           target.plannedRoute().map(route -> route.all().getLast()).orElse(target.upTo());
       put(report, catalog, last, target);
-    }
-
-    private Path fetchEmpty(ArchiveReport report) {
-      Path file = run.work().newPath("empty.db");
-      try {
-        BackupFile.writeEmpty(file);
-      } catch (IOException e) {
-        throw ArchiveException.of(file, e);
-      }
-      report.put("uri", "nothing: " + uri() + " was empty");
-      return file;
     }
 
     /// An object's name need not end in `.db`, so it is tried if there is no archive.

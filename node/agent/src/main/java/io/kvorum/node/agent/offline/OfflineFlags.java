@@ -34,7 +34,10 @@ public record OfflineFlags(FlagValues values) {
           FlagSpec.text(
               "work-dir", "", "where the log's changes are kept meanwhile (default /tmp)"));
 
-  /// etcd's flags of a restore.
+  /// More than the writes that any store has taken since its last backup.
+  private static final long DEFAULT_BUMP = 1_000_000_000;
+
+  /// etcd's flags of a restore, apart from those of the bump.
   public static final List<FlagSpec> RESTORE =
       List.of(
           FlagSpec.text("name", RestoredMember.DEFAULT_NAME, "the member's name"),
@@ -50,17 +53,24 @@ public record OfflineFlags(FlagValues values) {
               "token that makes the new IDs unique"),
           FlagSpec.text(PEER_URLS, RestoredMember.DEFAULT_URL, "this member's peer URLs"),
           FlagSpec.toggle(
-              "skip-hash-check", "accept a file without a hash, such as one from a data directory"),
+              "skip-hash-check",
+              "accept a file without a hash, such as one from a data directory"));
+
+  /// The bump as in etcd: there is none unless both flags ask for it.
+  public static final List<FlagSpec> OPTIONAL_BUMP =
+      List.of(
           FlagSpec.number(
               "bump-revision", "increase the revision by this amount after the restore"),
           FlagSpec.toggle(
               "mark-compacted", "with --bump-revision: mark older revisions compacted"));
 
-  /// The flags that the operator's restores need too.
+  /// The flags of our own restore. It bumps by default, or a watch that resumes would miss writes.
   public static final List<FlagSpec> MANAGED_RESTORE =
       List.of(
           FlagSpec.number(
-              "bump-from", "with --bump-revision: count from this revision if it is higher"),
+              "bump-revision", DEFAULT_BUMP, "increase the revision by this amount; 0 for no bump"),
+          FlagSpec.toggleOn("mark-compacted", "with a bump: mark older revisions compacted"),
+          FlagSpec.number("bump-from", "with a bump: count from this revision if it is higher"),
           FlagSpec.text("operator-password-file", "", "give root and the operator this password"),
           FlagSpec.toggle("drop-managed-users", "drop the users that the operator has made"),
           FlagSpec.toggle("fence", "reject writes, as the source of a cut-over does"),
@@ -81,7 +91,7 @@ public record OfflineFlags(FlagValues values) {
   public RestoreRequest restore() {
     Path data = path("data-dir").orElse(Path.of(values.text("name") + ".etcd"));
     long bump = revision("bump-revision");
-    if ((bump > 0) != isOn("mark-compacted")) {
+    if (bump > 0 ? !values.on("mark-compacted") : isOn("mark-compacted")) {
       throw OfflineFailure.invalid(
           "--bump-revision and --mark-compacted must be set together, so that old"
               + " watches are cancelled and no revision is reused");
@@ -95,7 +105,7 @@ public record OfflineFlags(FlagValues values) {
             logDirectory(data),
             isOn("skip-hash-check"),
             bump,
-            revision("bump-from"),
+            values.isSet("bump-from") ? revision("bump-from") : 0,
             0,
             accounts);
     return new RestoreRequest(options, member(), isOn("fence"), isOn("if-missing"));
@@ -119,7 +129,7 @@ public record OfflineFlags(FlagValues values) {
   }
 
   private long revision(String flag) {
-    String digits = text(flag).orElse("0");
+    String digits = values.text(flag);
     if (!digits.matches("\\d{1,18}")) {
       throw invalid(flag, "expected a whole number");
     }

@@ -63,7 +63,9 @@ final class OfflineFlagsTest {
 
   @Test
   void wrongBump_isRejected() {
-    assertThatThrownBy(() -> restore("bump-revision=5")).hasMessageContaining("set together");
+    assertThatThrownBy(() -> restore("mark-compacted=false")).hasMessageContaining("set together");
+    assertThatThrownBy(() -> restore("bump-revision=0", "mark-compacted=true"))
+        .hasMessageContaining("set together");
     assertThatThrownBy(() -> restore("bump-revision=-5")).hasMessageContaining("a whole number");
   }
 

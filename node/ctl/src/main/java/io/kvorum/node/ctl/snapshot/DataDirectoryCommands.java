@@ -41,6 +41,7 @@ public final class DataDirectoryCommands {
               "create a new member's data directory from a snapshot",
               DataDirectoryCommands::restore)
           .withFlags(OfflineFlags.RESTORE)
+          .withFlags(OfflineFlags.OPTIONAL_BUMP)
           .withDetails(
               "Restores keys, history and leases. Restore the same file for every member.");
 

@@ -43,6 +43,10 @@ public record RestoreRequest(
         ifMissing);
   }
 
+  public RestoreRequest withoutBump() {
+    return new RestoreRequest(options.withBump(0, 0), member, fences, ifMissing);
+  }
+
   /// Returns the result of a finished restore that counts. Without one, it fails unless the
   /// directory is free. It changes nothing.
   public Optional<RestoreResult> checkTarget() {
