@@ -1,5 +1,6 @@
 package io.kvorum.crds;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Required;
 import java.time.Instant;
@@ -35,6 +36,12 @@ public record RestoredData(
             .toList();
     return new RestoredData(
         source, revision, time, clusterID, restoreDuration, warning, all.isEmpty() ? null : all);
+  }
+
+  /// Whether `ifEmpty: StartEmpty` made an empty store. A Job that ran twice reports no source.
+  @JsonIgnore
+  public boolean isEmpty() {
+    return revision == 1 && (source.isEmpty() || source.startsWith("nothing: "));
   }
 
   public Stream<String> lineage() {
