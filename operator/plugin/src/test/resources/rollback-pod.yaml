@@ -5,7 +5,7 @@ metadata:
   labels:
     kvorum.io/rollback: "store"
     kvorum.io/job-of: "store"
-  name: "etcd-2-restored-19700101-000001"
+  name: "etcd-2-rollback-19700101-000001"
   namespace: "prod"
 spec:
   affinity:
@@ -25,7 +25,7 @@ spec:
     volumeMounts:
     - mountPath: "/data/"
       name: "data"
-      subPath: "earlier"
+      subPath: "restored-19690101-000000"
     - mountPath: "/tmp"
       name: "rollback-work"
   - command:
@@ -38,7 +38,7 @@ spec:
     - "--cacert=/tls/ca.crt"
     - "--cert=/tls/tls.crt"
     - "--key=/tls/tls.key"
-    image: "kvorum"
+    image: "kvorum:0.2.0"
     name: "users"
     securityContext:
       runAsUser: 1001
@@ -52,10 +52,10 @@ spec:
     - "snapshot"
     - "restore"
     - "/tmp/snapshot.db"
-    - "--data-dir=/data/restored-19700101-000001/etcd"
+    - "--data-dir=/data/rollback-19700101-000001/etcd"
     - "--name=etcd-2"
     - "--initial-cluster=etcd-0=http://etcd-0.peers:2380,etcd-1=http://etcd-1.peers:2380,etcd-2=http://etcd-2.peers:2380"
-    - "--initial-cluster-token=restored-19700101-000001"
+    - "--initial-cluster-token=rollback-19700101-000001"
     - "--initial-advertise-peer-urls=http://etcd-2.peers:2380"
     image: "bitnami/etcd:3.5.21"
     name: "restore"
@@ -82,7 +82,7 @@ spec:
     volumeMounts:
     - mountPath: "/data/"
       name: "data"
-      subPath: "earlier"
+      subPath: "restored-19690101-000000"
     - mountPath: "/tmp"
       name: "rollback-work"
   - command:
@@ -95,13 +95,41 @@ spec:
     - "--cacert=/tls/ca.crt"
     - "--cert=/tls/tls.crt"
     - "--key=/tls/tls.key"
-    image: "kvorum"
+    image: "kvorum:0.2.0"
     name: "fence"
     securityContext:
       runAsUser: 1001
     volumeMounts:
     - mountPath: "/tls"
       name: "rollback-tls"
+    - mountPath: "/tmp"
+      name: "rollback-work"
+  - command:
+    - "ctl"
+    - "migrate"
+    - "block-data"
+    - "/data/restored-19690101-000000/etcd"
+    image: "kvorum:0.2.0"
+    name: "block"
+    securityContext:
+      runAsUser: 1001
+    volumeMounts:
+    - mountPath: "/data"
+      name: "data"
+    - mountPath: "/tmp"
+      name: "rollback-work"
+  - command:
+    - "ctl"
+    - "migrate"
+    - "block-data"
+    - "/data/etcd"
+    image: "kvorum:0.2.0"
+    name: "block-top"
+    securityContext:
+      runAsUser: 1001
+    volumeMounts:
+    - mountPath: "/data"
+      name: "data"
     - mountPath: "/tmp"
       name: "rollback-work"
   - command:
@@ -115,13 +143,82 @@ spec:
     - "--cacert=/tls/ca.crt"
     - "--cert=/tls/tls.crt"
     - "--key=/tls/tls.key"
-    image: "kvorum"
+    image: "kvorum:0.2.0"
     name: "snapshot"
     securityContext:
       runAsUser: 1001
     volumeMounts:
     - mountPath: "/tls"
       name: "rollback-tls"
+    - mountPath: "/tmp"
+      name: "rollback-work"
+  nodeName: "a"
+  nodeSelector:
+    disk: "fast"
+  restartPolicy: "Never"
+  securityContext:
+    fsGroup: 1001
+  tolerations:
+  - key: "storage"
+  volumes:
+  - name: "data"
+    persistentVolumeClaim:
+      claimName: "data-etcd-2"
+      readOnly: false
+  - name: "rollback-tls"
+    secret:
+      secretName: "store-peer-bundle"
+  - emptyDir: {}
+    name: "rollback-work"
+---
+apiVersion: "v1"
+kind: "Pod"
+metadata:
+  labels:
+    kvorum.io/rollback: "store"
+    kvorum.io/job-of: "store"
+  name: "etcd-2-rollback-19700101-000001-replace"
+  namespace: "prod"
+spec:
+  affinity:
+    nodeAffinity:
+      requiredDuringSchedulingIgnoredDuringExecution: {}
+  containers:
+  - command:
+    - "ctl"
+    - "migrate"
+    - "replace-data"
+    - "/data/etcd"
+    - "/data/restored-19690101-000000/etcd"
+    - "/data/before-rollback-19700101-000001/etcd"
+    - "--link"
+    image: "kvorum:0.2.0"
+    name: "link"
+    securityContext:
+      runAsUser: 1001
+    volumeMounts:
+    - mountPath: "/data"
+      name: "data"
+    - mountPath: "/tmp"
+      name: "rollback-work"
+  enableServiceLinks: false
+  imagePullSecrets:
+  - name: "registry"
+  initContainers:
+  - command:
+    - "ctl"
+    - "migrate"
+    - "replace-data"
+    - "/data/restored-19690101-000000/etcd"
+    - "/data/rollback-19700101-000001/etcd"
+    - "/data/before-rollback-19700101-000001/restored-19690101-000000/etcd"
+    image: "kvorum:0.2.0"
+    name: "replace"
+    securityContext:
+      runAsUser: 1001
+    volumeMounts:
+    - mountPath: "/data"
+      name: "data"
     - mountPath: "/tmp"
       name: "rollback-work"
   nodeName: "a"

@@ -11,7 +11,8 @@ import java.util.regex.Pattern;
 /// Carries out a [RollbackPlan]. It may be killed at any point, and planned again.
 ///
 /// Invariant: etcd starts only when no member of the StoreCluster runs, and only from a snapshot
-/// that was taken behind the fence.
+/// that was taken behind the fence. That holds whoever scales it up, because its data directories
+/// are blocked before the clients are handed over.
 record Rollback(Calls calls, PrintWriter out) {
   /// The data may have this part of etcd's quota. It may grow between the rehearsal and the fence.
   private static final double REHEARSAL_FILL = 0.9;
@@ -37,45 +38,55 @@ record Rollback(Calls calls, PrintWriter out) {
 
   void perform(RollbackPlan plan) throws InterruptedException {
     RollbackPlan.Copy copy = plan.copy();
-    if (copy != null) {
+    RollbackPlan.Start start = plan.start();
+    if (copy != null && start != null) {
       out.println("1. Testing a restore, while the cluster takes writes");
       calls.deletePods();
-      tryPatches(plan, copy);
+      tryPatches(copy, start);
       List<String> users = restore(copy.rehearsal(), (long) (REHEARSAL_FILL * copy.quotaBytes()));
       try {
-        handOver(plan, copy, users);
+        out.println(
+            "2. Fencing the cluster, and restoring into %s on each claim"
+                .formatted(plan.directory()));
+        handOver(copy, start, users);
       } catch (PluginException | KubernetesClientException e) {
         out.println(
             "The cluster may be fenced. Run this again, or cancel as docs/run/migration-rollback.md says.");
         throw e;
       }
     }
-    calls.awaitStoreStopped();
-    out.println("4. Starting etcd");
-    calls.patch(plan.startEtcd(), false);
+    if (start != null) {
+      calls.awaitStoreStopped();
+      out.println("4. Moving etcd's old data aside, and starting it");
+      calls.deletePods();
+      calls.patch(start.begin(), false);
+      calls.run(start.replace());
+      calls.patch(start.scaleUp(), false);
+      calls.patch(start.finish(), false);
+    }
     calls.awaitEtcdReady(plan.replicas());
     calls.deletePods();
     out.println(
-        "etcd is back. Keep 'subPath: %s' on each mount of its claim.".formatted(plan.directory()));
+        "etcd is back. Its old data is in %s on each claim."
+            .formatted(RollbackPods.aside(plan.directory())));
   }
 
-  private void handOver(RollbackPlan plan, RollbackPlan.Copy copy, List<String> users)
+  private void handOver(RollbackPlan.Copy copy, RollbackPlan.Start start, List<String> users)
       throws InterruptedException {
-    out.println(
-        "2. Fencing the cluster, and restoring into %s on each claim".formatted(plan.directory()));
     // Changes of users pass the fence, so the snapshots could differ.
     if (!restore(copy.restore(), (long) (FINAL_FILL * copy.quotaBytes())).equals(users)) {
       throw new PluginException("users or roles have changed meanwhile; run this again");
     }
-    tryPatches(plan, copy);
+    // This also shows that nobody has scaled etcd up before its directories were blocked.
+    tryPatches(copy, start);
     out.println("3. Stopping the cluster");
     // The Services change first, so that no client logs in at a member that is about to stop.
     copy.handOver().forEach(patch -> calls.patch(patch, false));
   }
 
-  private void tryPatches(RollbackPlan plan, RollbackPlan.Copy copy) {
+  private void tryPatches(RollbackPlan.Copy copy, RollbackPlan.Start start) {
     copy.handOver().forEach(patch -> calls.patch(patch, true));
-    calls.patch(plan.startEtcd(), true);
+    calls.patch(start.scaleUp(), true);
   }
 
   /// Returns the revision of the users, as each Pod has seen it.

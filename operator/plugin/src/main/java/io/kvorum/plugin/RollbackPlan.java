@@ -8,10 +8,17 @@ import org.jspecify.annotations.Nullable;
 
 /// What is left to do of a rollback to etcd.
 ///
-/// @param directory has the restored data on each of etcd's claims
+/// @param directory gets the restored data on each of etcd's claims
 /// @param copy null if the data is restored, and the StoreCluster was told to stop
-/// @param startEtcd changes nothing if etcd was started already
-record RollbackPlan(String directory, int replicas, @Nullable Copy copy, Patch startEtcd) {
+/// @param start null if etcd was started already
+record RollbackPlan(String directory, int replicas, @Nullable Copy copy, @Nullable Start start) {
+  /// The part that starts etcd, in this order. Each of its steps can be repeated.
+  ///
+  /// @param begin notes that etcd may have newer data than the StoreCluster from now on
+  /// @param replace put the restored data in the place of the old data, and unblock it
+  /// @param scaleUp fails if the StatefulSet was edited since the plan
+  record Start(Patch begin, List<Pod> replace, Patch scaleUp, Patch finish) {}
+
   /// The part that moves the data and the clients. Each list has one Pod for each claim.
   ///
   /// @param handOver redirects the Services, and then stops the StoreCluster

@@ -5,7 +5,6 @@ import static io.kvorum.plugin.PluginClient.name;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.Pod;
-import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.VolumeMount;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
@@ -15,6 +14,8 @@ import io.kvorum.crds.CutOverRisk;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.operator.jobs.JobImage;
+import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.MemberArguments;
 import io.kvorum.operator.objects.PodPolicy;
@@ -29,7 +30,6 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -41,16 +41,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Checks and plans the way back from a StoreCluster to the StatefulSet that it was imported from.
 /// It reads etcd's Pods as the preflight check does.
-///
-/// The edit that stops the StoreCluster also notes the restored directory in [#NOTE], with the
-/// generation that the edit makes. A later run starts etcd from there only at that generation:
-/// after another edit the cluster may have run again, so the copy may be old.
 final class RollbackRules {
-  private static final String NOTE = "kvorum.io/rollback";
-
-  /// Later directories sort after earlier ones.
   private static final DateTimeFormatter DIRECTORY =
-      DateTimeFormatter.ofPattern("'restored-'uuuuMMdd-HHmmss").withZone(ZoneOffset.UTC);
+      DateTimeFormatter.ofPattern("'rollback-'uuuuMMdd-HHmmss").withZone(ZoneOffset.UTC);
 
   private static final String PEER_URL = "ETCD_INITIAL_ADVERTISE_PEER_URLS";
 
@@ -73,6 +66,7 @@ final class RollbackRules {
   private final List<Pod> pods;
   private final SourceSettings etcd;
   private final Findings found;
+  private final RollbackNote note;
 
   /// @param objects must have the StatefulSet
   RollbackRules(Request asked, StoreCluster store, SourceObjects objects) {
@@ -88,6 +82,7 @@ final class RollbackRules {
     pods = pods();
     etcd = objects.settings(pods.getFirst());
     found = new Findings(asked.accept()::contains, "--accept");
+    note = new RollbackNote(store, name(set));
   }
 
   /// One for each claim. A member that is left out would start empty at the next scale, and could
@@ -106,48 +101,87 @@ final class RollbackRules {
                 || Objects.requireNonNullElse(set.getSpec().getOrdinals().getStart(), 0) == 0),
         "the Pods of StatefulSet %s and its claims %sN must count from 0, without a gap"
             .formatted(name(set), prefix));
-    return IntStream.range(0, claims.size())
-        .mapToObj(at -> objects.template(at).orElseThrow())
-        .toList();
+    return IntStream.range(0, claims.size()).mapToObj(this::pod).toList();
+  }
+
+  /// If a sync has scaled etcd up, its Pod holds the claim on that node.
+  private Pod pod(int ordinal) {
+    Pod pod = objects.template(ordinal).orElseThrow();
+    objects.pods().stream()
+        .filter(each -> name(each).equals(name(pod)) && each.getSpec() != null)
+        .forEach(each -> pod.getSpec().setNodeName(each.getSpec().getNodeName()));
+    return pod;
   }
 
   /// Throws a [PluginException] with all rejections, if there are any.
   RollbackPlan plan(Instant now) {
-    String note = store.getMetadata().getAnnotations().getOrDefault(NOTE, "");
-    String noted = note.replaceFirst("@.*", "");
-    String current = mounts().map(RollbackRules::subPath).findFirst().orElse("");
-    if (note.equals(note(noted, store.getMetadata().getGeneration()))) {
-      return resume(noted, current);
+    List<RollbackPods.Member> members = pods.stream().map(this::member).toList();
+    Optional<String> noted = note.directory();
+    if (noted.isPresent()) {
+      if (note.isCurrent()) {
+        return resume(noted.get(), members);
+      }
+      require(
+          !note.isReplacing() && !noted.get().equals(members.getFirst().subPath()),
+          "etcd may be back already, and have newer data than %s; if it has none, as after another cut-over, remove that cluster's annotation %s"
+              .formatted(name(store), RollbackNote.KEY));
     }
-    require(
-        note.isEmpty() || !noted.equals(current),
-        "etcd is back already, and may have newer data than %s; after another cut-over, remove that cluster's annotation %s"
-            .formatted(name(store), NOTE));
     requireStopped();
     String directory = DIRECTORY.format(now);
-    RollbackPlan.Copy copy = copy(directory);
+    Pod leader = leader();
+    RollbackPods work =
+        work(image(leader.getSpec().getContainers().getFirst().getImage()), members);
+    RollbackPlan.Copy copy = copy(directory, name(leader), work);
     require(found.rejections().isEmpty(), String.join(" ", found.rejections()));
-    return new RollbackPlan(directory, pods.size(), copy, startEtcd(directory));
+    return new RollbackPlan(
+        directory, pods.size(), copy, start(directory, note.generation() + 1, work));
   }
 
   List<String> warnings() {
     return found.warnings();
   }
 
-  /// Another StatefulSet has no such directory, and would start empty.
-  private String note(String directory, long generation) {
-    return "%s@%d/%s".formatted(directory, generation, name(set));
-  }
-
-  private RollbackPlan resume(String directory, String current) {
-    if (!current.equals(directory) || isScaledDown()) {
+  private RollbackPlan resume(String directory, List<RollbackPods.Member> members) {
+    String subPath = members.getFirst().subPath();
+    String stopped =
+        "etcd has stopped since it came back from %s; after another cut-over, name the new cluster, or else scale etcd up"
+            .formatted(name(store));
+    if (note.isFinished() || subPath.equals(directory)) {
+      require(!isScaledDown(), stopped);
+    } else if (RollbackNote.isMountedDirectory(directory)) {
+      // Nothing has kept etcd from starting on its old data.
       requireStopped();
       require(
-          !current.matches("restored-\\d+-\\d+") || current.compareTo(directory) < 0,
-          "etcd has stopped since it came back from %s; after another cut-over, name the new cluster, or else scale etcd up"
-              .formatted(name(store)));
+          !RollbackNote.isMountedDirectory(subPath) || subPath.compareTo(directory) < 0, stopped);
     }
-    return new RollbackPlan(directory, pods.size(), null, startEtcd(directory));
+    if (note.isFinished()) {
+      return new RollbackPlan(directory, pods.size(), null, null);
+    }
+    RollbackPods work = work(note.image().orElseGet(() -> image(settings().image())), members);
+    return new RollbackPlan(
+        directory, pods.size(), null, start(directory, note.generation(), work));
+  }
+
+  private RollbackPods work(String image, List<RollbackPods.Member> members) {
+    return new RollbackPods(
+        new Naming(name(store), objects.namespace()), image, claim, members, asked.etcdutl());
+  }
+
+  private static String image(String ofMembers) {
+    return JobImage.beside(ofMembers, ofMembers.replaceFirst("@.*", "").replaceFirst(".*:", ""));
+  }
+
+  private ClusterSettings settings() {
+    return ClusterSettings.of(store, PodPolicy.DEFAULT);
+  }
+
+  private RollbackPlan.Start start(String directory, long generation, RollbackPods work) {
+    return new RollbackPlan.Start(
+        note.beginReplacing(directory, generation),
+        work.replace(directory),
+        new Patch(
+            set, List.of(Patch.requireSameSpec(set), Patch.set("/spec/replicas", pods.size()))),
+        note.finish(directory));
   }
 
   private boolean isScaledDown() {
@@ -164,18 +198,15 @@ final class RollbackRules {
     return name(pod).matches(Pattern.quote(name(set)) + "-\\d+");
   }
 
-  private RollbackPlan.Copy copy(String directory) {
-    Pod leader = leader();
+  private RollbackPlan.Copy copy(String directory, String leader, RollbackPods work) {
     checkParts();
     checkStart();
     checkLimits();
-    List<RollbackPods.Member> members = pods.stream().map(this::member).toList();
-    var restores = new RollbackPods(name(store), leader, claim, members, asked.etcdutl());
     var handOver =
         new ArrayList<>(new RollbackServices(name(store), objects, pods).patches(asked, found));
-    handOver.add(stopStore(directory));
+    handOver.add(note.stopStore(directory, work.image()));
     return new RollbackPlan.Copy(
-        restores.rehearsal(directory), restores.restore(directory), quotaBytes(), handOver);
+        work.rehearsal(leader, directory), work.restore(leader, directory), quotaBytes(), handOver);
   }
 
   private Pod leader() {
@@ -230,14 +261,6 @@ final class RollbackRules {
   /// With any of these, etcd would find no quorum after the StoreCluster has stopped.
   private void checkStart() {
     StatefulSetSpec spec = set.getSpec();
-    if (Optional.ofNullable(spec.getUpdateStrategy())
-        .map(strategy -> strategy.getRollingUpdate())
-        .map(update -> update.getPartition())
-        .filter(partition -> partition != 0)
-        .isPresent()) {
-      found.reject(
-          "Some Pods would start on the old data; set the partition of the updateStrategy to 0");
-    }
     if (pods.size() == 1
         || (container().getReadinessProbe() == null && container().getStartupProbe() == null)) {
       return;
@@ -260,8 +283,7 @@ final class RollbackRules {
   }
 
   private void checkLimits() {
-    for (ClientRules.Limit limit :
-        ClientRules.Limit.of(ClusterSettings.of(store, PodPolicy.DEFAULT).spec().config())) {
+    for (ClientRules.Limit limit : ClientRules.Limit.of(settings().spec().config())) {
       OptionalLong theirs = limit.in(etcd);
       if (theirs.isEmpty()) {
         found.warn("etcd's %s is unknown, and should be %d".formatted(limit.flag(), limit.own()));
@@ -295,42 +317,20 @@ final class RollbackRules {
     require(
         over.size() == 1 && over.getFirst().path("name").asText().equals(claim),
         "etcd's data directory %s must be on one mount of the claim %s".formatted(data, claim));
+    VolumeMount mount =
+        container().getVolumeMounts().stream()
+            .filter(each -> each.getMountPath().equals(over.getFirst().path("mountPath").asText()))
+            .findFirst()
+            .orElseThrow();
     require(
-        mounts().map(RollbackRules::subPath).distinct().count() == 1
-            && mounts().allMatch(each -> each.getSubPathExpr() == null),
-        "all mounts of %s must have the same subPath, and no subPathExpr".formatted(claim));
-    String mount = over.getFirst().path("mountPath").asText();
-    checkFiles(settings, SourceSettings.absolute(mount));
+        mount.getSubPathExpr() == null,
+        "etcd's mount of %s must have no subPathExpr".formatted(claim));
     String url = peerUrl(pod);
     String listeners = settings.partialValue("ETCD_LISTEN_PEER_URLS");
     if (listeners.startsWith("http") && !listeners.contains(url.replaceFirst("//.*", ""))) {
       found.reject("etcd listens for peers with another scheme than it advertises; correct that");
     }
-    return new RollbackPods.Member(
-        pod,
-        container(),
-        mounts(container())
-            .filter(each -> each.getMountPath().equals(mount))
-            .findFirst()
-            .orElseThrow(),
-        data,
-        url);
-  }
-
-  private void checkFiles(SourceSettings settings, Path mount) {
-    for (String name : settings.names()) {
-      if (name.matches("ETCD_(.*_FILE|AUTH_TOKEN|LOG_OUTPUTS)")
-          && Stream.of(settings.partialValue(name).split("[=,]", -1))
-              .filter(each -> each.startsWith("/"))
-              .map(SourceSettings::absolute)
-              // etcd creates a log, but not its directory.
-              .filter(each -> !name.endsWith("OUTPUTS") || !mount.equals(each.getParent()))
-              .anyMatch(each -> each.startsWith(mount))) {
-        found.reject(
-            "The restored directory would hide the file of %s; move it to another volume"
-                .formatted(name));
-      }
-    }
+    return new RollbackPods.Member(pod, container(), mount, data, url);
   }
 
   private String peerUrl(Pod pod) {
@@ -353,65 +353,11 @@ final class RollbackRules {
             new PluginException("a setting of etcd cannot be read; give its value as " + flag));
   }
 
-  private Patch stopStore(String directory) {
-    var edits = new ArrayList<>(List.of(Patch.requireSameSpec(store)));
-    if (store.getMetadata().getAnnotations().isEmpty()) {
-      edits.add(Patch.set("/metadata/annotations", Map.of()));
-    }
-    edits.add(
-        Patch.set(
-            "/metadata/annotations/" + NOTE.replace("/", "~1"),
-            note(directory, store.getMetadata().getGeneration() + 1)));
-    edits.add(Patch.set("/spec/replicas", 0));
-    return new Patch(store, edits);
-  }
-
-  /// Every mount of the claim moves, or an init container or a sidecar would see the old data.
-  private Patch startEtcd(String directory) {
-    var edits = new ArrayList<>(List.of(Patch.requireSameSpec(set)));
-    for (String kind : List.of("containers", "initContainers")) {
-      List<Container> all =
-          kind.equals("containers") ? template().getContainers() : template().getInitContainers();
-      for (int container = 0; container < all.size(); container++) {
-        List<VolumeMount> mounts = all.get(container).getVolumeMounts();
-        for (int at = 0; at < mounts.size(); at++) {
-          if (mounts.get(at).getName().equals(claim)) {
-            edits.add(
-                Patch.set(
-                    "/spec/template/spec/%s/%d/volumeMounts/%d/subPath"
-                        .formatted(kind, container, at),
-                    directory));
-          }
-        }
-      }
-    }
-    edits.add(Patch.set("/spec/replicas", pods.size()));
-    return new Patch(set, edits);
-  }
-
-  private PodSpec template() {
-    return set.getSpec().getTemplate().getSpec();
-  }
-
   private Container container() {
-    return template().getContainers().stream()
+    return set.getSpec().getTemplate().getSpec().getContainers().stream()
         .filter(each -> each.getName().equals(etcd.containerName()))
         .findFirst()
         .orElseThrow();
-  }
-
-  private Stream<VolumeMount> mounts() {
-    return Stream.concat(
-            template().getContainers().stream(), template().getInitContainers().stream())
-        .flatMap(this::mounts);
-  }
-
-  private Stream<VolumeMount> mounts(Container container) {
-    return container.getVolumeMounts().stream().filter(each -> each.getName().equals(claim));
-  }
-
-  private static String subPath(VolumeMount mount) {
-    return Objects.requireNonNullElse(mount.getSubPath(), "");
   }
 
   private static void require(boolean condition, String otherwise) {

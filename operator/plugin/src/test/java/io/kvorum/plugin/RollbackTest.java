@@ -8,9 +8,11 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaimBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.kvorum.crds.Api;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.operator.standby.SourceObjects;
 import io.kvorum.testkit.Golden;
@@ -19,14 +21,22 @@ import java.io.StringWriter;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Runs rollbacks in a model of Kubernetes, which fails the test if etcd starts beside a member of
-/// the StoreCluster, or without its last write. Edits are lines of `JSON pointer = YAML`.
+/// the StoreCluster, or without its last write, or if its Pod template changes. Edits are lines of
+/// `JSON pointer = YAML`.
 final class RollbackTest {
   private static final KubernetesSerialization YAML = new KubernetesSerialization();
   private static final String ETCD = "/set/spec/template/spec/containers/0";
@@ -35,6 +45,7 @@ final class RollbackTest {
       flags: {service: etcd, accept: [], etcdutl: etcdutl}
       claims: [data-etcd-0, data-etcd-1, data-etcd-2]
       size: 1000
+      directory: etcd
       store: {metadata: {name: store, namespace: prod, generation: 1}, spec: {replicas: 3, version: '1'}, status: {leader: store-1}}
       leader: {metadata: {name: store-1, namespace: prod}, spec: {containers: [{name: store, image: kvorum, args: [--listen-admin-urls=https://0.0.0.0:2382]}]}}
       service:
@@ -90,12 +101,78 @@ final class RollbackTest {
             /set/spec/template/spec/imagePullSecrets = [{name: registry}]
             /set/spec/template/spec/affinity = {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {}}, podAntiAffinity: {}}
             %1$s/securityContext/runAsUser = 1001
-            %1$s/volumeMounts/0/subPath = earlier
+            %1$s/volumeMounts/0/subPath = restored-19690101-000000
             """
                 .formatted(ETCD));
     assertThat(world.run()).isEmpty();
     Golden.file(
-        Path.of("src/test/resources/rollback-pod.yaml"), YAML.asYaml(world.lastPods.getLast()));
+        Path.of("src/test/resources/rollback-pod.yaml"),
+        YAML.asYaml(world.restorePods.getLast()) + YAML.asYaml(world.lastPods.getLast()));
+  }
+
+  /// A sync scales etcd up, and drops a `subPath` that is not in its chart.
+  @ParameterizedTest
+  @ValueSource(strings = {"", "restored-19690101-000000"})
+  void syncAtAnyCall_neverLetsClientsReachOldData(String subPath) throws Exception {
+    for (int call = 1; call <= callsOfARun() + 1; call++) {
+      var world = new World(ETCD + "/volumeMounts/0/subPath = '%s'".formatted(subPath));
+      world.syncingCall = call;
+      String error = world.run();
+      if (error.isEmpty()) {
+        world.sync();
+      } else if (world.all.at("/store/spec/replicas").asInt() > 0) {
+        assertThat(world.run()).contains("must be scaled to 0");
+        world.edit("/set/spec/replicas = 0");
+      }
+
+      assertThat(world.run()).as("after call %d", call).isEmpty();
+
+      assertThat(world.dataOfEtcd()).isEqualTo(world.revision);
+    }
+  }
+
+  /// That version has stopped the cluster. It may have started etcd, and a sync may have followed.
+  @ParameterizedTest
+  @CsvSource({"0,'',''", "3,restored-19690101-000000,''", "3,'',must be scaled to 0"})
+  void rollbackOfVersion010_isFinishedSoThatASyncIsSafe(int replicas, String subPath, String error)
+      throws Exception {
+    var world =
+        new World(
+            """
+            /store/metadata/annotations = {kvorum.io/rollback: restored-19690101-000000@1/etcd}
+            /store/spec/replicas = 0
+            /set/spec/replicas = %d
+            %s/volumeMounts/0/subPath = '%s'
+            """
+                .formatted(replicas, ETCD, subPath));
+    world.isRunning = false;
+    world.copies.put("/data/restored-19690101-000000/etcd", world.revision);
+    if (!error.isEmpty()) {
+      assertThat(world.run()).contains(error);
+      world.edit("/set/spec/replicas = 0");
+    }
+
+    assertThat(world.run()).isEmpty();
+    world.sync();
+
+    assertThat(world.dataOfEtcd()).isEqualTo(world.revision);
+  }
+
+  /// The members' image may be too old to have the commands.
+  @Test
+  void ctl_isAsNewAsThePlugin_andRunsAsRootIfEtcdsUserIsUnknown() throws Exception {
+    var world =
+        new World(
+            "/leader/spec/containers = [{image: 'mirror:5000/kvorum:0.1.0', args: [--listen-admin-urls=https://0.0.0.0:2382]}]");
+    world.failingCall = callsOfARun() - 8;
+    assertThat(world.run()).isEqualTo("killed");
+    assertThat(world.isRunning).isFalse();
+
+    assertThat(world.run()).isEmpty();
+
+    Container replace = world.lastPods.getFirst().getSpec().getContainers().getFirst();
+    assertThat(replace.getImage()).isEqualTo("mirror:5000/kvorum:" + Api.STORE_VERSION);
+    assertThat(replace.getSecurityContext().getRunAsUser()).isZero();
   }
 
   @Test
@@ -115,11 +192,12 @@ final class RollbackTest {
     var world = new World("");
     world.editBehindFence = "/users = 2";
     assertThat(world.run()).isNotEmpty();
-    List<String> first = world.lastPods.stream().map(PluginClient::name).toList();
+    List<String> first = world.restorePods.stream().map(PluginClient::name).toList();
 
     assertThat(world.run()).isEmpty();
 
-    assertThat(world.lastPods.stream().map(PluginClient::name)).doesNotContainAnyElementsOf(first);
+    assertThat(world.restorePods.stream().map(PluginClient::name))
+        .doesNotContainAnyElementsOf(first);
   }
 
   /// The owner gives up, and the cluster takes a write. Later it runs or hibernates.
@@ -129,12 +207,14 @@ final class RollbackTest {
       for (int replicas : List.of(0, 3)) {
         World world = killedAt(call);
         if (world.all.at("/set/spec/replicas").asInt() == 0) {
+          boolean etcdMayHaveRun =
+              world.all.at("/store/metadata/annotations").has("kvorum.io/rollback-replacing");
           world.isFenced = false;
           world.revision++;
           world.isRunning = replicas > 0;
           world.edit(
               "/store/spec/replicas = %d\n/store/metadata/generation = 9".formatted(replicas));
-          assertThat(world.run().isEmpty()).isEqualTo(replicas > 0);
+          assertThat(world.run().isEmpty()).isEqualTo(replicas > 0 && !etcdMayHaveRun);
         }
       }
     }
@@ -146,14 +226,8 @@ final class RollbackTest {
         Map.of(
             "/set/spec/replicas = 0",
             "has stopped since",
-            "/set/spec/replicas = 0\n"
-                + ETCD
-                + "/volumeMounts/0/subPath = restored-99991231-000000",
-            "has stopped since",
             "/set/spec/replicas = 0\n/store/metadata/generation = 9",
-            "is back already",
-            ETCD + "/volumeMounts/0/subPath = other",
-            "must be scaled to 0");
+            "may be back already");
     for (var each : errors.entrySet()) {
       var world = new World("");
       assertThat(world.run()).isEmpty();
@@ -192,17 +266,22 @@ final class RollbackTest {
     final ObjectNode all = YAML.unmarshal(AFTER_CUT_OVER, ObjectNode.class);
     final StringWriter output = new StringWriter();
 
-    /// The revision of the data in each restored directory.
+    /// The revision of the data in each restored directory. Any other has old data.
     final Map<String, Integer> copies = new HashMap<>();
+
+    final Set<String> blocked = new HashSet<>();
+    final Set<String> pods = new HashSet<>();
 
     Instant now = Instant.EPOCH;
     List<Pod> lastPods = List.of();
+    List<Pod> restorePods = List.of();
     String editBehindFence = "";
     boolean isFenced;
     boolean isRunning = true;
     int revision;
     int calls;
     int failingCall;
+    int syncingCall;
 
     World(String edits) {
       edit(edits);
@@ -261,10 +340,10 @@ final class RollbackTest {
     }
 
     String describe() {
-      return "%d members, subPaths %s\n%s"
+      return "%d members, data in %s\n%s"
           .formatted(
               all.at("/set/spec/replicas").asInt(),
-              all.get("set").findValuesAsText("subPath"),
+              new TreeSet<>(copies.keySet()),
               Stream.of("service", "peers")
                   .map(name ->
                       "%s: %s %s\n"
@@ -280,6 +359,38 @@ final class RollbackTest {
       revision += isRunning && !isFenced ? 1 : 0;
       if (++calls == failingCall) {
         throw new PluginException("killed");
+      }
+      if (calls == syncingCall) {
+        sync();
+      }
+    }
+
+    void sync() {
+      edit(
+          "/set/spec/replicas = 3\n%s/volumeMounts/0/subPath = ''\n/set/metadata/generation = %d"
+              .formatted(ETCD, all.at("/set/metadata/generation").asInt() + 1));
+      checkEtcd();
+    }
+
+    /// Null if it is the old data.
+    @Nullable Integer dataOfEtcd() {
+      assertThat(blocked).doesNotContain(dataDirectory());
+      return copies.get(dataDirectory());
+    }
+
+    private String dataDirectory() {
+      String subPath = all.at(ETCD + "/volumeMounts/0/subPath").asText();
+      return Path.of("/data", subPath, all.path("directory").asText()).toString();
+    }
+
+    /// Until the clients are handed over, etcd may run on its old data, behind its fence.
+    private void checkEtcd() {
+      boolean hasClients = !all.at("/service/spec/selector").has("kvorum.io/cluster");
+      if (all.at("/set/spec/replicas").asInt() > 0
+          && !blocked.contains(dataDirectory())
+          && (hasClients || copies.containsKey(dataDirectory()))) {
+        assertThat(isRunning).as("both sides run").isFalse();
+        assertThat(dataOfEtcd()).isEqualTo(revision);
       }
     }
 
@@ -304,35 +415,59 @@ final class RollbackTest {
         }
       }
       if (!isDryRun && !after.equals(before)) {
-        after
-            .withObject("/metadata")
-            .put("generation", before.at("/metadata/generation").asInt() + 1);
-        all.set(name, after);
-        if (name.equals("set")) {
-          assertThat(isRunning).as("both sides run").isFalse();
-          assertThat(copies)
-              .containsEntry(all.at(ETCD + "/volumeMounts/0/subPath").asText(), revision);
+        if (!after.get("spec").equals(before.get("spec"))) {
+          after
+              .withObject("/metadata")
+              .put("generation", before.at("/metadata/generation").asInt() + 1);
         }
+        all.set(name, after);
+        assertThat(after.at("/spec/template")).isEqualTo(before.at("/spec/template"));
+        checkEtcd();
       }
       call();
     }
 
     @Override
-    public void run(List<Pod> pods) {
+    public void run(List<Pod> next) {
       call();
-      assertThat(lastPods.stream().map(PluginClient::name))
-          .doesNotContain(PluginClient.name(pods.getFirst()));
-      lastPods = pods;
-      for (Container each : pods.getFirst().getSpec().getInitContainers()) {
-        if (each.getCommand().contains("fence")) {
+      assertThat(pods.add(PluginClient.name(next.getFirst()))).as("the name is free").isTrue();
+      lastPods = next;
+      PodSpec spec = next.getFirst().getSpec();
+      Stream.concat(spec.getInitContainers().stream(), spec.getContainers().stream())
+          .forEach(each -> execute(each.getCommand()));
+      call();
+    }
+
+    private void execute(List<String> words) {
+      switch (words.get(2)) {
+        case "fence" -> {
           isFenced = true;
+          restorePods = lastPods;
           edit(editBehindFence);
         }
+        case "block-data" -> {
+          if (!words.contains("--dry-run")) {
+            blocked.add(words.get(3));
+          }
+        }
+        case "restore" -> {
+          if (!words.get(4).contains("/tmp/")) {
+            assertThat(copies.put(words.get(4).replace("--data-dir=", ""), revision)).isNull();
+          }
+        }
+        case "replace-data" -> {
+          Integer data =
+              words.contains("--link") ? copies.get(words.get(4)) : copies.remove(words.get(4));
+          if (data != null) {
+            copies.put(words.get(3), data);
+          } else if (!copies.containsKey(words.get(3))) {
+            throw new PluginException("there is no restored data");
+          }
+          blocked.remove(words.get(3));
+          checkEtcd();
+        }
+        default -> {}
       }
-      pods.getFirst().getSpec().getContainers().getLast().getCommand().stream()
-          .filter(word -> word.matches("--data-dir=/data/restored-.*"))
-          .forEach(word -> assertThat(copies.put(word.split("/", -1)[2], revision)).isNull());
-      call();
     }
 
     @Override
@@ -346,7 +481,7 @@ final class RollbackTest {
     @Override
     public void deletePods() {
       call();
-      lastPods = all.at("/set/spec/replicas").asInt() == 0 ? List.of() : lastPods;
+      pods.clear();
     }
 
     @Override

@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
 /// It is never older than the operator, so it knows every flag that the operator passes. Nor is it
 /// older than the members, whose data it must read. Older members can open the directories that it
 /// writes, because a restored store begins at the first feature level.
-final class JobImage {
+public final class JobImage {
 
   /// A tag that begins with a version, such as `0.2.0` or `v0.2.0-patched`.
   private static final Pattern VERSION =
@@ -26,9 +26,14 @@ final class JobImage {
     if (settings.runsEtcd()) {
       return settings.policy().storeRepository() + ":" + Api.STORE_VERSION;
     }
-    return Arrays.compare(numbers(settings.spec().version()), numbers(Api.STORE_VERSION)) >= 0
-        ? settings.image()
-        : PodPolicy.repository(settings.image()) + ":" + Api.STORE_VERSION;
+    return beside(settings.image(), settings.spec().version());
+  }
+
+  /// The image for members of the engine Kvorum that run `image`, whose tag is `version`.
+  public static String beside(String image, String version) {
+    return Arrays.compare(numbers(version), numbers(Api.STORE_VERSION)) >= 0
+        ? image
+        : PodPolicy.repository(image) + ":" + Api.STORE_VERSION;
   }
 
   /// A tag such as `latest` may be of any age. It has no numbers, so it sorts before all versions.

@@ -51,10 +51,12 @@ final class MigrationRollbackIT {
       assertThat(mistaken.output()).contains("leave out --data-dir");
       Kubernetes.mustSucceed(client(host, "etcdctl --user=root:first put still open"));
 
+      String template = template();
       terminal.mustSucceed(commands);
       EtcdRollback.awaitCluster(client, 3);
-      assertThat(kubernetes.dataDirectory("data-etcd-0").resolveSibling("etcd/member/snap/db"))
-          .exists();
+      assertThat(template()).as("what a sync would put back").isEqualTo(template);
+      assertThat(kubernetes.dataDirectory("data-etcd-0").getParent())
+          .isDirectoryRecursivelyContaining("glob:**/before-rollback-*/etcd/member/snap/db");
       assertThat(kubernetes.dataDirectory("store-1")).isNotEmptyDirectory();
       assertThat(terminal.run(commands).output())
           .contains("etcd is back")
@@ -64,6 +66,10 @@ final class MigrationRollbackIT {
       EtcdRollback.awaitCluster(client, 4);
       EtcdRollback.assertNothingLost(client);
     }
+  }
+
+  private String template() {
+    return kubernetes.kubectl("get", "statefulset/etcd", "-o=jsonpath={.spec.template}");
   }
 
   /// Returns the address of its Service. Both stores share one certificate.

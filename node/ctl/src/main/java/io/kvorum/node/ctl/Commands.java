@@ -1,6 +1,7 @@
 package io.kvorum.node.ctl;
 
 import io.kvorum.node.agent.backupjob.BackupCommands;
+import io.kvorum.node.agent.migration.EtcdDataCommands;
 import io.kvorum.node.agent.migration.MigrateCommands;
 import io.kvorum.node.cli.command.CompletionCommand;
 import io.kvorum.node.cli.command.Subcommand;
@@ -52,6 +53,8 @@ final class Commands {
                   MigrateCommands.STATUS,
                   MigrateCommands.CUT_OVER,
                   MigrateCommands.FENCE,
+                  EtcdDataCommands.BLOCK,
+                  EtcdDataCommands.REPLACE,
                   MirrorCommand.MAKE_MIRROR)),
           new Group("Load tests", List.of(CheckCommands.PERFORMANCE, CheckCommands.DATA_SCALE)),
           new Group(
