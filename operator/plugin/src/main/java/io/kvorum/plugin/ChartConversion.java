@@ -106,6 +106,9 @@ final class ChartConversion {
     if (secure) {
       String[] parts = domain.split("\\.svc\\.", 2);
       tls(from, namespace, parts.length == 2 ? parts[1] : clusterDomain);
+    } else {
+      // Once importFrom is gone, a cluster that is restored from this file would have TLS.
+      spec.withObject("/tls/client").put("source", "None");
     }
     String objects = YAML.writeValueAsString(object("StoreCluster", name, spec)) + backups();
     left(values, "");

@@ -16,7 +16,6 @@ import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreOperation;
-import io.kvorum.crds.TlsSpec;
 import io.kvorum.operator.backup.ScheduleSettings;
 import io.kvorum.operator.cluster.OperationMapper;
 import io.kvorum.operator.model.Naming;
@@ -51,7 +50,7 @@ final class KubernetesFleet implements Fleet {
       List<StoreBackupSchedule> schedules,
       List<StoreBackup> backups) {}
 
-  /// How applications connect, according to the spec.
+  /// How applications connect.
   record ClientAccess(String endpoint, boolean tls, boolean needsCertificate, boolean auth) {
     static ClientAccess of(StoreCluster cluster) {
       var settings = ClusterSettings.of(cluster, PodPolicy.DEFAULT);
@@ -222,8 +221,7 @@ final class KubernetesFleet implements Fleet {
               .flatMap(name -> ifAllowed(() -> access.read(cluster, name)).stream())
               .findFirst()
               .orElse(Map.of());
-      if (cluster.getSpec().tls().client().source() != TlsSpec.Source.NONE
-          && !secret.containsKey("ca.crt")) {
+      if (ClientAccess.of(cluster).tls() && !secret.containsKey("ca.crt")) {
         throw new Rejection(
             Rejection.Kind.DENIED,
             "to see the keys, you need permission to read Secret "

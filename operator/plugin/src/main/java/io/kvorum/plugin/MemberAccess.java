@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.LocalPortForward;
 import io.fabric8.kubernetes.client.readiness.Readiness;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterSpec;
 import io.kvorum.crds.TlsSpec;
 import io.kvorum.node.client.cluster.Client;
 import io.kvorum.node.client.cluster.ClientConfig;
@@ -15,7 +16,9 @@ import io.kvorum.operator.model.BuiltInUser;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.objects.PodPolicy;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -48,10 +51,11 @@ final class MemberAccess {
   static List<String> secrets(StoreCluster cluster) {
     var naming = new Naming(PluginClient.name(cluster), cluster.getMetadata().getNamespace());
     var names = new ArrayList<String>();
-    if (cluster.getSpec().auth() != null) {
+    StoreClusterSpec spec = effectiveSpec(cluster);
+    if (spec.auth() != null) {
       names.add(naming.secretOf(BuiltInUser.ROOT));
     }
-    TlsSpec.Source source = cluster.getSpec().tls().client().source();
+    TlsSpec.Source source = spec.tls().client().source();
     if (source != TlsSpec.Source.NONE) {
       names.add(
           source == TlsSpec.Source.OPERATOR
@@ -59,6 +63,11 @@ final class MemberAccess {
               : Plane.CLIENT.bundle(naming));
     }
     return names;
+  }
+
+  /// The spec, with what the cluster has where the spec is silent.
+  private static StoreClusterSpec effectiveSpec(StoreCluster cluster) {
+    return ClusterSettings.of(cluster, PodPolicy.DEFAULT).spec();
   }
 
   /// The first of [#secrets]; empty if the cluster is open.
@@ -107,7 +116,7 @@ final class MemberAccess {
   /// Reads one of [#secrets]. The members' certificate is no login if clients have their own CA.
   Map<String, String> read(StoreCluster cluster, String name) {
     Map<String, String> data = read(cluster.getMetadata().getNamespace(), name);
-    if (cluster.getSpec().tls().client().clientCASecretRef() != null) {
+    if (effectiveSpec(cluster).tls().client().clientCASecretRef() != null) {
       data.keySet().removeAll(List.of("tls.crt", "tls.key"));
     }
     return data;
