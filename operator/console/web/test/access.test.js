@@ -1,7 +1,7 @@
 // Who sees what, and what happens when something goes away. ConsoleServerTest has the rules that need no store.
 import assert from "node:assert/strict";
 import { after, describe, before, test } from "node:test";
-import { base64, open, startConsole, startStore, stopAll, until } from "./setup.js";
+import { base64, folder, open, startConsole, startStore, stopAll, until } from "./setup.js";
 
 after(stopAll);
 
@@ -31,7 +31,9 @@ for (const [product, program] of [
 
     before(async () => {
       store = await startStore({ program });
-      served = await startConsole("--endpoints", store.url, "--store-login");
+      // The chart starts it like this for a cluster whose values are silent about TLS.
+      const certs = ["--optional-certs", "--cacert", folder + "/none"];
+      served = await startConsole("--endpoints", store.url, "--store-login", ...certs);
     });
 
     test("nobody logs in while the store has no users", async (t) => {

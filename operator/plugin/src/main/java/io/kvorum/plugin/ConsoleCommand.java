@@ -14,6 +14,7 @@ import java.io.PrintWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
@@ -49,6 +50,12 @@ final class ConsoleCommand implements Callable<Integer> {
 
   @Option(names = "--key", paramLabel = "FILE", description = "Key of the client certificate.")
   String keyFile = "";
+
+  @Option(
+      names = "--optional-certs",
+      description =
+          "Connect without TLS while the file of --cacert does not exist, as with an optional Secret.")
+  boolean optionalCerts;
 
   @Option(
       names = "--store-login",
@@ -106,6 +113,9 @@ final class ConsoleCommand implements Callable<Integer> {
     if (endpoints.isEmpty() && (storeLogin || !(caFile + certFile + keyFile).isEmpty())) {
       throw new PluginException("--store-login, --cacert, --cert and --key need --endpoints");
     }
+    if (optionalCerts && caFile.isEmpty()) {
+      throw new PluginException("--optional-certs needs --cacert");
+    }
     try (var server =
         new ConsoleServer(
             config(),
@@ -134,22 +144,28 @@ final class ConsoleCommand implements Callable<Integer> {
   }
 
   private Fleet store() throws ClientFailure {
-    var files = new ClientConfig.Tls(certFile, keyFile, caFile, false, false, "");
+    Fleet.Address given =
+        address(new ClientConfig.Tls(certFile, keyFile, caFile, false, false, ""));
+    Fleet.Address plain = address(new ClientConfig.Tls("", "", "", false, false, ""));
+    // A Pod may start before its optional Secret exists.
+    Fleet fleet = _ -> optionalCerts && Files.notExists(Path.of(caFile)) ? plain : given;
     // A mistake in the files shows now, and not in the browser.
-    var _ = ClientChannels.context(files);
+    var _ = ClientChannels.context(fleet.address("").client().tls());
+    return fleet;
+  }
+
+  private Fleet.Address address(ClientConfig.Tls files) throws ClientFailure {
     List<ClientEndpoint> members = ClientConfig.endpoints(endpoints);
-    var address =
-        new Fleet.Address(
-            ClientConfig.of(members, files, new ClientConfig.Credentials("", "")),
-            members.stream()
-                .filter(each -> each.port() > 0)
-                .map(each ->
-                    URI.create(
-                        "%s://%s/metrics"
-                            .formatted(
-                                each.secure() || files.wanted() ? "https" : "http",
-                                HostAndPort.fromParts(each.host(), each.port()))))
-                .toList());
-    return _ -> address;
+    return new Fleet.Address(
+        ClientConfig.of(members, files, new ClientConfig.Credentials("", "")),
+        members.stream()
+            .filter(each -> each.port() > 0)
+            .map(each ->
+                URI.create(
+                    "%s://%s/metrics"
+                        .formatted(
+                            each.secure() || files.wanted() ? "https" : "http",
+                            HostAndPort.fromParts(each.host(), each.port()))))
+            .toList());
   }
 }
