@@ -18,10 +18,6 @@ spec:
   config:
     auditLevel: Writes
     quotaBackendBytes: 8Gi
-  bootstrap:
-    restore:                     # a new cluster starts from the newest backup,
-      ifEmpty: StartEmpty        # or empty on its first day
-      bumpRevision: 1000000000   # after a restore, watchers read their keys again
 
 auth:
   enabled: true
@@ -33,7 +29,7 @@ users:
 backups:
   enabled: true
   schedule: "0 2 * * *"
-  destination:
+  destination:        # a cluster that has lost its volumes starts from the newest backup here
     s3:
       bucket: backups
       prefix: orders  # each cluster needs its own

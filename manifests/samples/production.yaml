@@ -34,7 +34,6 @@ spec:
   bootstrap:
     restore:                     # a new cluster starts from the newest backup,
       ifEmpty: StartEmpty        # or empty on its first day
-      bumpRevision: 1000000000   # after a restore, watchers read their keys again
       destination:               # the same as in the schedule below
         s3:
           bucket: backups

@@ -14,7 +14,7 @@ spec:
   storage:
     # -- The size of each member's volume.
     size: 8Gi
-    # -- What to do with volumes left by an earlier uninstall. `Adopt` starts from their data. `Ignore` creates an empty cluster.
+    # -- What to do with volumes left by an earlier uninstall. `Adopt` starts from their data. `Ignore` leaves them alone, and starts from the backups, or empty.
     existingVolumes: Adopt
     retention:
       # -- `Retain`: an uninstall keeps the volumes. **With `Delete` it deletes the data.**
@@ -25,7 +25,7 @@ requireZones: false
 
 # -- Authentication: the fields of `kubectl explain kvc.spec.auth`. `{enabled: true}` turns it on, with a generated password for root. Only `{enabled: false}` turns it off again.
 auth: {}
-# -- StoreUsers, by name. Each has the fields of `kubectl explain kvu.spec`, apart from `clusterRef`.
+# -- StoreUsers, by name. Each has the fields of `kubectl explain kvu.spec`, apart from `clusterRef`. With users, you must choose `true` or `false` for `auth.enabled`.
 users: {}
 
 # Any other field from `kubectl explain kvbs.spec` is allowed too, apart from clusterRef.
@@ -34,7 +34,7 @@ backups:
   enabled: null
   # -- When to make full backups, as in cron and in UTC. In between, the changes are saved every five minutes.
   schedule: "0 2 * * *"
-  # -- Where the backups are: the fields of `kubectl explain kvbs.spec.destination`. A `spec.bootstrap.restore` that names no source reads them from there.
+  # -- Where the backups are: the fields of `kubectl explain kvbs.spec.destination`. A new cluster without volumes starts from the newest backup there, unless `spec.bootstrap` names another source.
   destination: {}
 
 console:
@@ -52,7 +52,7 @@ console:
 networkPolicy:
   # -- Create a NetworkPolicy that admits only other members, the operator, `clients` and `scrapers`.
   enabled: false
-  # -- NetworkPolicy peers that may reach the client port. The default is every Pod in the namespace. An empty list allows none.
+  # -- NetworkPolicy peers that may reach the client port and the console. The default is every Pod in the namespace. An empty list allows none.
   clients:
     - podSelector: {}
   # -- NetworkPolicy peers that may scrape the members. An empty list allows none.

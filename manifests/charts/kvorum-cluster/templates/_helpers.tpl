@@ -10,10 +10,18 @@ because the parent's own Pods may already have the release's name.
 {{- $name }}
 {{- end }}
 
-{{- /* The values of `spec` as YAML, without the fields that are null. Helm itself removes only those with a default. */}}
+{{- /*
+The values of `spec` and `auth` as one spec in YAML, without the fields that are null. Helm itself removes only those
+with a default. An empty `auth` says nothing, while an empty `spec.auth` turns authentication on, as in a manifest.
+*/}}
 {{- define "kvorum-cluster.spec" -}}
 {{- $spec := deepCopy .Values.spec }}
+{{- $auth := deepCopy (default dict .Values.auth) }}
 {{- include "kvorum-cluster.removeNulls" $spec }}
+{{- include "kvorum-cluster.removeNulls" $auth }}
+{{- with $auth }}
+{{- $_ := set $spec "auth" (mergeOverwrite (default dict $spec.auth) .) }}
+{{- end }}
 {{- toYaml $spec }}
 {{- end }}
 
@@ -28,12 +36,28 @@ because the parent's own Pods may already have the release's name.
 {{- end }}
 {{- end }}
 
+{{- /*
+The source of the clients' TLS, or nothing if the values name none. Then a new cluster has TLS, and one that exists
+keeps what it has. A template cannot tell which, because Argo CD renders every release as a new one.
+*/}}
+{{- define "kvorum-cluster.clientSource" -}}
+{{- dig "tls" "client" "source" "" (include "kvorum-cluster.spec" . | fromYaml) }}
+{{- end }}
+
+{{- /* The host and port of the clients' Service. */}}
+{{- define "kvorum-cluster.address" -}}
+{{- $spec := include "kvorum-cluster.spec" . | fromYaml }}
+{{- $service := tpl (dig "service" "name" (print (include "kvorum-cluster.name" .) "-client") $spec) . }}
+{{- printf "%s.%s.svc:2379" $service .Release.Namespace }}
+{{- end }}
+
 {{- /* The URL of the clients' Service. A parent chart calls it with `.Subcharts.ALIAS`. */}}
 {{- define "kvorum-cluster.endpoint" -}}
-{{- $spec := include "kvorum-cluster.spec" . | fromYaml }}
-{{- $scheme := ternary "http" "https" (eq (dig "tls" "client" "source" "None" $spec) "None") }}
-{{- $service := tpl (dig "service" "name" (print (include "kvorum-cluster.name" .) "-client") $spec) . }}
-{{- printf "%s://%s.%s.svc:2379" $scheme $service .Release.Namespace }}
+{{- $source := include "kvorum-cluster.clientSource" . }}
+{{- if not $source }}
+{{- fail (printf "the cluster's URL depends on its TLS, so set the value `%s.spec.tls.client.source`: to None if its clients use http:// today, or to Operator for a new cluster" .Chart.Name) }}
+{{- end }}
+{{- printf "%s://%s" (ternary "http" "https" (eq $source "None")) (include "kvorum-cluster.address" .) }}
 {{- end }}
 
 {{- /* Where the backups are, as YAML. It may name the release, so that two releases do not share a place. */}}

@@ -1,10 +1,10 @@
 {{- if .Values.console.enabled }}
-{{- if not (or .Values.auth .Values.spec.auth) }}
+{{- $spec := include "kvorum-cluster.spec" . | fromYaml }}
+{{- if not (hasKey $spec "auth") }}
 {{- fail "the console needs users to log in: set auth.enabled=true" }}
 {{- end }}
 {{- $name := include "kvorum-cluster.name" . }}
-{{- $spec := include "kvorum-cluster.spec" . | fromYaml }}
-{{- $source := dig "tls" "client" "source" "None" $spec }}
+{{- $source := include "kvorum-cluster.clientSource" . }}
 {{- $showsCertificate := and (ne $source "None") (eq (dig "tls" "client" "clientAuth" "Required" $spec) "Required") }}
 {{- $metadata := include "kvorum-cluster.metadata" . | fromYaml }}
 {{- $_ := set $metadata "name" (print $name "-console") }}
@@ -35,7 +35,13 @@ spec:
           args:
             - --store-login
             - --listen=0.0.0.0:8080
+            {{- if $source }}
             - {{ print "--endpoints=" (include "kvorum-cluster.endpoint" .) | quote }}
+            {{- else }}
+            # The values do not say whether the cluster has TLS. If it has, the operator creates the Secret below.
+            - {{ print "--endpoints=" (include "kvorum-cluster.address" .) | quote }}
+            - --optional-certs
+            {{- end }}
             {{- if ne $source "None" }}
             - --cacert=/etc/kvorum/tls/ca.crt
             {{- end }}
@@ -67,6 +73,9 @@ spec:
         - name: tls
           secret:
             secretName: {{ .Values.console.tlsSecret | default (print $name "-client-app") | quote }}
+            {{- if not $source }}
+            optional: true
+            {{- end }}
           {{- end }}
 ---
 apiVersion: v1
@@ -77,4 +86,23 @@ spec:
   selector:
     kvorum.io/console-of: {{ $name | quote }}
   ports: [{name: http, port: 8080}]
+{{- if .Values.networkPolicy.enabled }}
+---
+# The members admit the console, so the console admits only those whom they admit.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  {{- toYaml $metadata | nindent 2 }}
+spec:
+  podSelector:
+    matchLabels:
+      kvorum.io/console-of: {{ $name | quote }}
+  policyTypes: [Ingress]
+  {{- with .Values.networkPolicy.clients }}
+  ingress:
+    - ports: [{port: 8080, protocol: TCP}]
+      from:
+        {{- toYaml . | nindent 8 }}
+  {{- end }}
+{{- end }}
 {{- end }}

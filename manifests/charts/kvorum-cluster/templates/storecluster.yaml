@@ -3,13 +3,16 @@
 {{- end }}
 
 {{- $spec := include "kvorum-cluster.spec" . | fromYaml }}
-{{- with .Values.auth }}
-{{- $_ := set $spec "auth" (mergeOverwrite (default dict $spec.auth) .) }}
-{{- end }}
 {{- $_ := set $spec "version" (default .Chart.AppVersion $spec.version) }}
 
 {{- with dig "service" "name" "" $spec }}
 {{- $_ := set $spec.service "name" (tpl . $) }}
+{{- end }}
+
+{{- /* A cluster that has lost its volumes starts from its backups. A drill that finds none has failed. */}}
+{{- if and .Values.backups.destination (not $spec.bootstrap) }}
+{{- $ifEmpty := ternary "Fail" "StartEmpty" (eq (default "" .Values.backups.purpose) "Drill") }}
+{{- $_ := set $spec "bootstrap" (dict "restore" (dict "ifEmpty" $ifEmpty)) }}
 {{- end }}
 
 {{- /* A restore that names no source reads the chart's own backups, with the identity of their Jobs. */}}

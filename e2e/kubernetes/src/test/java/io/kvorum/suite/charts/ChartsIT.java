@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the rendered charts. `-Dgolden=rewrite` regenerates the expected output next to the
 /// example values, the tables in the charts' READMEs, and `rbac.yaml` and `operator.yaml` in
@@ -96,14 +97,83 @@ final class ChartsIT {
   @CsvSource(
       delimiter = '|',
       value = {
-        "{} | Authentication is off",
+        "{} | only clients with TLS and a certificate, such as the one in the Secret demo-client-app",
+        "{} | do not turn authentication on",
+        "{auth: {enabled: null}} | do not turn authentication on",
+        "{spec: {tls: {client: {source: None}}}} | not encrypted",
+        "{spec: {bootstrap: {importFrom: {endpoints: ['http://etcd:2379']}}}} | has no TLS for clients",
+        "{auth: {enabled: false}, users: {a: {root: true}}} | permissions are not enforced",
         "{auth: {enabled: true}} | acts as root",
         "{spec: {auth: {}}} | acts as root",
         "{spec: {auth: {enabled: true}}, auth: {enabled: false}} | Authentication is off",
         "{spec: {auth: {enabled: false}}, auth: {rootPasswordSecretRef: {name: a}}} | Authentication is off"
       })
-  void notes_sayWhetherClientsMustLogIn(String values, String words) {
+  void notes_sayWhatClientsNeed(String values, String words) {
     assertThat(Chart.CLUSTER.notes(values)).contains(words);
+  }
+
+  /// A cluster that exists keeps what it has only while its spec is silent.
+  @Test
+  void valuesThatAreSilent_chooseNeitherTlsNorAuthentication() {
+    assertThat(specOf("{auth: {enabled: null}}").fieldNames())
+        .toIterable()
+        .doesNotContain("tls", "auth", "bootstrap");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          enabled: true                 | null                                      | {restore: {destination: OWN, ifEmpty: StartEmpty}}
+          enabled: false                | null                                      | {restore: {destination: OWN, ifEmpty: StartEmpty}}
+          enabled: true                 | {importFrom: null}                        | {restore: {destination: OWN, ifEmpty: StartEmpty}}
+          enabled: true, job: {image: i} | {}                                       | {restore: {destination: OWN, ifEmpty: StartEmpty, job: {image: i}}}
+          enabled: true, purpose: Drill | null                                      | {restore: {destination: OWN, ifEmpty: Fail}}
+          enabled: true                 | {restore: {}}                             | {restore: {destination: OWN}}
+          enabled: true                 | {restore: {at: {revision: 3}}}            | {restore: {destination: OWN, at: {revision: 3}}}
+          enabled: true                 | {restore: {backupRef: {name: b}}}         | {restore: {backupRef: {name: b}}}
+          enabled: true                 | {importFrom: {endpoints: ['http://e:1']}} | {importFrom: {endpoints: ['http://e:1']}}
+          """)
+  void clusterWithBackups_startsFromThem_unlessItsValuesSayOtherwise(
+      String backups, String given, String expected) {
+    String own = "{volume: {claimName: archive}}";
+    String values =
+        "{backups: {%s, destination: %s}, spec: {bootstrap: %s}}".formatted(backups, own, given);
+
+    assertThat(specOf(values).path("bootstrap"))
+        .isEqualTo(Chart.objects(expected.replace("OWN", own)).getFirst());
+  }
+
+  private static JsonNode specOf(String values) {
+    return ofKind(Chart.objects(Chart.CLUSTER.render(values)), "StoreCluster")
+        .findFirst()
+        .orElseThrow()
+        .path("spec");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"[]", "[{podSelector: {matchLabels: {app: a}}}]"})
+  void console_admitsOnlyTheClientsOfTheMembers(String clients) {
+    String values =
+        "{spec: {auth: {}}, console: {enabled: true}, networkPolicy: {enabled: true, clients: %s}}"
+            .formatted(clients);
+    List<JsonNode> objects = Chart.objects(Chart.CLUSTER.render(values));
+    JsonNode selector =
+        ofKind(objects, "Deployment").findFirst().orElseThrow().at("/spec/selector");
+
+    List<JsonNode> policies =
+        ofKind(objects, "NetworkPolicy")
+            .filter(policy -> policy.at("/spec/podSelector").equals(selector))
+            .toList();
+
+    assertThat(policies).hasSize(1);
+    // A rule without peers would admit everybody.
+    assertThat(policies.getFirst().at("/spec/ingress").valueStream().map(rule -> rule.path("from")))
+        .containsExactlyElementsOf(
+            Chart.objects(values).getFirst().findValues("clients").stream()
+                .filter(peers -> !peers.isEmpty())
+                .toList());
   }
 
   /// YAML would read these values as numbers, as booleans, or as more fields.
@@ -227,6 +297,9 @@ final class ChartsIT {
         .doesNotContain("7.0.0", "{{");
     assertThat(template.with("--set=etcd.enabled=false").run(BOUND).output())
         .doesNotContain("kind: Store");
+    assertThat(template.with("--set=etcd.enabled=true,etcd.spec.tls=null").run(BOUND).errors())
+        .as("no guess at the URL's scheme")
+        .contains("set the value `etcd.spec.tls.client.source`");
   }
 
   /// Helm's way to take a value back is to set it to null.
@@ -242,9 +315,9 @@ final class ChartsIT {
   @CsvSource(
       delimiter = '|',
       value = {
-        "tls: null | --endpoints=http://",
-        "tls: {client: null} | --endpoints=http://",
-        "tls: {client: {source: null}} | --endpoints=http://",
+        "tls: null | --optional-certs",
+        "tls: {client: null} | --optional-certs",
+        "tls: {client: {source: null}} | --optional-certs",
         "tls: {client: {source: Operator, clientAuth: null}} | --cert=",
         "service: {name: null} | -client.",
         "podTemplate: {spec: null} | DoNotSchedule",
@@ -280,6 +353,8 @@ final class ChartsIT {
         "OPERATOR | limits: {allowedImages: [a*]} | allowedImages",
         "CLUSTER | replicas: 5 | replicas",
         "CLUSTER | name: 1st | name",
+        "CLUSTER | users: {app: {root: true}} | set auth.enabled to true",
+        "CLUSTER | {users: {app: {root: true}}, auth: {enabled: null}} | set auth.enabled to true",
         "CLUSTER | backups: {enabled: true} | backups.destination is empty",
         "CLUSTER | backups: {destination: {volume: {claimName: a}}} | set backups.enabled",
         "CLUSTER | spec: {bootstrap: {restore: {ifEmpty: Fail}}} | backups.destination is empty",
