@@ -21,12 +21,14 @@ import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Seeds;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -204,11 +206,22 @@ final class AncestryTest {
       }
       default -> {
         drill(random, ArchiveWriter.Purpose.UNSTATED);
-        // The manual asks for two backups, of which the next step makes the second.
-        assertThat(production.save(Run.DELTA).fork()).isEmpty();
+        followAdvice(production.save(Run.DELTA));
         yield "an undeclared drill";
       }
     };
+  }
+
+  /// A person copies the values that production's schedule offers for a forgotten drill.
+  private void followAdvice(BackupOutcome outcome) {
+    assertThat(outcome.fork()).isEmpty();
+    Matcher advice =
+        Pattern.compile("a restore will ask.*--supersede=(\\S+) --supersede-by=([\\w-]+)")
+            .matcher(String.join(" ", outcome.warnings()));
+    if (advice.find()) {
+      production.superseded = List.of(advice.group(1).split(",", -1));
+      production.by = advice.group(2);
+    }
   }
 
   private Cluster restoredWithNewId() {
@@ -278,12 +291,34 @@ final class AncestryTest {
     assertThat(production.save(Run.FULL).timeline()).isEqualTo("a-1");
   }
 
-  @Test
-  void drillThatIsGone_leavesProductionTheNewest() {
-    production.restored("d").live(2);
+  @ParameterizedTest
+  @EnumSource(Run.class)
+  void oldCluster_thatIdlesOn_neverDisplacesTheMovedOne(Run run) {
+    production.restored("b").live(1);
 
-    assertThat(production.save(Run.DELTA).fork()).isEmpty();
-    assertThat(newest("")).isEqualTo("a-1");
+    for (int turn = 0; turn < 3; turn++) {
+      production.save(run);
+      assertThatThrownBy(() -> newest(""))
+          .hasMessageContainingAll("choose a timeline", "a-1 (", "b-1 (", "copied from a-1");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(Run.class)
+  void confirmedMove_holds_untilTheOldClusterIsWrittenTo(Run run) {
+    Cluster moved = production.restored("b");
+    moved.live(1);
+    moved.supersede("a-1", "b-1");
+    moved.save(Run.DELTA);
+
+    production.save(run);
+    assertThat(candidates()).containsExactly("b-1");
+    assertThat(moved.save(Run.DELTA).fork()).isEmpty();
+
+    production.store.authRevision++;
+    production.save(run);
+    production.save(run);
+    assertThat(candidates()).containsExactly("a-1", "b-1");
   }
 
   @Test
@@ -297,56 +332,41 @@ final class AncestryTest {
         .endsWith("--supersede=a-1/3/4 --supersede-by=d-1");
     assertThatThrownBy(() -> newest(""))
         .hasMessageContainingAll("a-1 (revision 4", "d-1 (revision 16", "copied from a-1");
-    fixture.now = Instant.EPOCH;
     assertThat(production.save(Run.DELTA).fork()).isEmpty();
-    assertThat(production.save(Run.DELTA).unchanged()).isTrue();
-    assertThat(doubts()).singleElement().asString().contains("not restored: d-1");
   }
 
+  /// Production cannot tell a drill from its own successor, so its advice must cost no backup.
   @ParameterizedTest
   @ValueSource(strings = {"restored", "cloned", "old volumes"})
-  void twoThatLiveOn_makeARestoreAsk_untilTheBranchFallsSilent(String how) {
+  void forgottenDrill_makesARestoreAsk_untilProductionSupersedesIt_andIsNeverPruned(String how) {
     Cluster drill = how.equals("restored") ? production.restored("d") : production.cloned();
     if (how.equals("old volumes")) {
       drill.store.forkAt(2);
     }
     drill.live(1);
-    production.live(1);
+    String copy = drill.save(Run.FULL).timeline();
+    List<BackupName> saved = backups(copy);
+    production.live(3);
+    assertThat(candidates()).containsExactly("a-1", copy);
 
-    drill.live(1);
-    assertThat(candidates()).hasSize(2);
-    BackupOutcome beside = production.save(Run.DELTA);
-    assertThat(beside.fork()).isEmpty();
-    assertThat(beside.warnings()).singleElement().asString().contains("a restore will ask");
-    assertThat(candidates()).hasSize(2);
-
+    followAdvice(production.save(Run.DELTA));
     assertThat(production.save(Run.DELTA).warnings()).isEmpty();
     assertThat(newest("")).isEqualTo("a-1");
-    production.restored("b").atHome().save(Run.FULL);
+    production.live(12);
+    Cluster successor = production.restored("b").atHome();
+    successor.live(12);
     assertThat(newest("")).as("after a disaster").isEqualTo("b-1");
-    assertThat(backups(drill.save(Run.DELTA).timeline()))
-        .as("its two, and a sign of life")
-        .hasSize(3);
-  }
+    assertThat(successor.save(Run.DELTA).warnings()).isEmpty();
+    assertThat(backups(copy)).isEqualTo(saved);
 
-  @Test
-  void idleBranch_thatWasTakenForSilent_showsThatItLives() {
-    Cluster moved = production.restored("b");
-    moved.live(1);
-    production.save(Run.DELTA);
-
-    for (int turn = 0; turn < 3; turn++) {
-      assertThat(moved.save(Run.DELTA).fork()).contains("the newest may be a-1");
-      assertThat(candidates()).containsExactly("a-1", "b-1");
-      production.save(Run.DELTA);
-      assertThat(candidates()).containsExactly("a-1", "b-1");
-    }
+    drill.live(1);
+    assertThat(candidates()).containsExactlyInAnyOrder("b-1", copy);
   }
 
   /// Production is lost, and never saved after the move.
   @ParameterizedTest(name = "the drill's ID: {0}")
   @ValueSource(strings = {"b", "d"})
-  void copyThatIsPassedOver_outlivesNoBranch(String id) {
+  void copyThatIsPassedOver_hidesNoBranch(String id) {
     Cluster drill = production.restored(id);
     drill.save(Run.FULL);
     drill.restored("c").live(1);
@@ -354,6 +374,137 @@ final class AncestryTest {
     drill.save(Run.DELTA);
 
     assertThat(candidates()).containsExactly("a-1", "c-1");
+  }
+
+  @ParameterizedTest(name = "before its first backup: {0}")
+  @ValueSource(booleans = {false, true})
+  void copyThatChangedOnlyKeysOfV2_isNotPassedOver(boolean atOnce) {
+    Cluster copy = production.restored("d");
+    if (!atOnce) {
+      copy.save(Run.FULL);
+    }
+    copy.store.v2Index++;
+    copy.save(Run.DELTA);
+
+    assertThat(candidates()).containsExactly("a-1", "d-1");
+  }
+
+  @Test
+  void restoreOfAnOlderPointAtHome_leavesTheLaterWritesACandidate() {
+    Cluster copy = production.cloned().atHome();
+    copy.store.clusterId = "b";
+    copy.store.forkAt(3);
+    copy.ancestors.add("a-1/2/3/3");
+    copy.live(12);
+
+    assertThat(candidates()).containsExactly("a-1", "b-1");
+    assertThat(backups("a-1")).hasSize(3);
+  }
+
+  @ParameterizedTest(name = "{0}, revision {1}")
+  @CsvSource({"FULL,1", "DELTA,1", "VERIFY,1", "FULL,1000000001"})
+  void emptyStore_neverCountsAgainstRealBackups(Run run, long revision) {
+    List<BackupName> before = backups("a-1");
+    Cluster empty = new Cluster("e").atHome();
+    empty.store.compactRevision = revision == 1 ? -1 : revision;
+    empty.save(Run.FULL);
+    empty.store.users.add("made by the operator");
+    empty.store.authRevision++;
+
+    BackupOutcome outcome = empty.save(run);
+
+    assertThat(outcome.fork())
+        .contains("no client has written", "a-1 (revision 4")
+        .doesNotContain("supersede");
+    assertThat(outcome.warnings()).isEmpty();
+    assertThat(newest("")).isEqualTo("a-1");
+    assertThat(production.save(Run.DELTA).fork()).isEmpty();
+
+    empty.supersede("a-1", "e-1");
+    for (int week = 0; week < 12; week++) {
+      fixture.now = fixture.now.plus(Duration.ofDays(7));
+      empty.save(Run.FULL);
+    }
+    assertThat(newest("")).isEqualTo("a-1");
+    assertThat(backups("a-1")).isEqualTo(before);
+  }
+
+  @Test
+  void archiveOfEmptyStores_hasNoData_butRestoresThemByName() {
+    fixture.destination.objects.clear();
+    var empty = new Cluster("e");
+    assertThat(empty.save(Run.FULL).fork()).isEmpty();
+
+    assertThatThrownBy(() -> newest("")).hasMessageContainingAll("no client", "e-1 (");
+    assertThat(newest("e")).isEqualTo("e-1");
+    assertThat(new ArchiveListing(fixture.destination).hasNoData()).isTrue();
+
+    empty.store.v2Index++;
+    empty.save(Run.DELTA);
+    assertThat(newest("")).isEqualTo("e-1");
+    assertThat(new ArchiveListing(fixture.destination).hasNoData()).isFalse();
+  }
+
+  @Test
+  void storeWithoutKeys_isNotEmpty_ifAPersonHasTakenItBackThere() {
+    production.restoreInPlace("b", 1);
+    production.save(Run.FULL);
+
+    assertThat(newest("")).isEqualTo("b-1");
+  }
+
+  @Test
+  void storeThatBeganEmpty_isAFork_onceAClientWrites() {
+    Cluster empty = new Cluster("e").atHome();
+    empty.owner = "renamed";
+    empty.save(Run.FULL);
+    empty.write();
+
+    assertThat(empty.save(Run.DELTA).fork()).contains("the newest may be a-1");
+    assertThat(candidates()).containsExactly("a-1", "e-1");
+  }
+
+  @Test
+  void restoreInPlace_ofAStoreThatBeganEmpty_bringsTheRealData_orAsks() {
+    Cluster empty = new Cluster("e").atHome();
+    empty.save(Run.FULL);
+    assertThat(inPlace("e", OptionalLong.empty())).isEqualTo("a-1");
+    assertThatThrownBy(() -> inPlace("e", OptionalLong.of(1))).hasMessageContaining("a-1 (");
+    assertThat(inPlace("a", OptionalLong.empty())).isEqualTo("a-1");
+
+    empty.write();
+    empty.write();
+    empty.save(Run.DELTA);
+    for (OptionalLong newest : List.of(OptionalLong.empty(), OptionalLong.of(3))) {
+      assertThatThrownBy(() -> inPlace("e", newest))
+          .hasMessageContainingAll("choose a timeline", "a-1 (", "e-1 (");
+    }
+    assertThat(inPlace("e", OptionalLong.of(2))).as("a named point").isEqualTo("e-1");
+  }
+
+  @Test
+  void restoreInPlace_ofAnEmptyStore_takesNeitherItsOwnBackupNorAStrangers() {
+    var empty = new Cluster("e");
+    empty.owner = "other";
+    empty.save(Run.FULL);
+    assertThatThrownBy(() -> inPlace("e", OptionalLong.empty()))
+        .hasMessageContainingAll("choose a timeline", "a-1 (");
+
+    fixture.destination.objects.keySet().removeIf(name -> name.startsWith("a/"));
+    assertThatThrownBy(() -> inPlace("e", OptionalLong.of(1))).hasMessageContaining("no client");
+  }
+
+  private String inPlace(String clusterId, OptionalLong revision) {
+    return new ArchiveListing(fixture.destination).findInPlace(clusterId, revision).timeline().id();
+  }
+
+  @Test
+  void reimportOfAnOlderState_isAFork() {
+    production.restoreInPlace("b", 2);
+    production.ancestors.set(0, "a/reimported");
+    production.live(5);
+
+    assertThat(candidates()).containsExactly("a-1", "b-1");
   }
 
   @Test
@@ -369,7 +520,7 @@ final class AncestryTest {
   }
 
   @Test
-  void confirmedMove_isNeverOutlivedByItsOriginal() {
+  void confirmedMove_isNeverDisplacedByItsOriginal() {
     Cluster moved = production.restored("b");
     moved.live(1);
     moved.supersede("a-1", "b-1");
@@ -392,7 +543,7 @@ final class AncestryTest {
 
     assertThat(drill.save(Run.FULL).fork()).isEmpty();
     assertThat(newest("")).isEqualTo("a-1");
-    assertThat(doubts()).hasSize(atHome ? 1 : 0);
+    assertThat(doubts("")).isEmpty();
     assertThat(newest("d-1")).isEqualTo("d-1");
 
     fixture.destination.objects.keySet().removeIf(name -> name.startsWith("a/"));
@@ -957,7 +1108,7 @@ final class AncestryTest {
 
   @Test
   void reimport_becomesTheNewest_butPrunesNothing() {
-    production.restoreInPlace("b", 2);
+    production.restoreInPlace("b", 4);
     production.ancestors.set(0, "a/reimported");
     production.live(2);
     production.restoreInPlace("c", 2);
@@ -978,7 +1129,11 @@ final class AncestryTest {
     var other = new Cluster("e");
     other.owner = "other";
     assertThat(other.save(Run.FULL).fork()).isEmpty();
-    assertThat(new Cluster("f").save(Run.FULL).fork()).contains("--supersede=a-1/3/4 ");
+    other.write();
+    assertThat(other.save(Run.FULL).fork()).isEmpty();
+    var namesake = new Cluster("f");
+    namesake.write();
+    assertThat(namesake.save(Run.FULL).fork()).contains("--supersede=a-1/3/4 ");
   }
 
   @Test
@@ -1115,12 +1270,13 @@ final class AncestryTest {
 
   @ParameterizedTest(name = "etcd: {0}")
   @ValueSource(booleans = {false, true})
-  void adoptedVolumes_continue_untilTheOriginalShowsThatItLives(boolean etcd) {
+  void adoptedVolumes_continue_untilTheOriginalIsWrittenTo(boolean etcd) {
     production.store.isEtcd = etcd;
     production.cloned().atHome().live(4);
     assertThat(candidates()).containsExactly("a-2");
     assertThat(backups("a-1")).hasSize(3);
 
+    production.write();
     assertThat(production.save(Run.DELTA).timeline()).isEqualTo("a-1");
     assertThat(candidates()).containsExactly("a-1", "a-2");
   }
@@ -1188,10 +1344,6 @@ final class AncestryTest {
 
   private String newest(String wanted) {
     return new ArchiveListing(fixture.destination).findToRestore(wanted).timeline().id();
-  }
-
-  private List<String> doubts() {
-    return doubts("");
   }
 
   /// What a restore of the newest would say, if it chose this timeline.

@@ -11,7 +11,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
 import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.backup.catalog.BackupManifest;
-import io.kvorum.node.backup.catalog.Branches;
 import io.kvorum.node.backup.catalog.Catalog;
 import io.kvorum.node.backup.delta.DeltaChanges;
 import io.kvorum.node.backup.delta.DeltaReader;
@@ -108,7 +107,7 @@ final class CtlFuzzTest extends FuzzTarget {
             new BackupManifest.Origin(
                 "1", "3.6.0", "0.1.0", 1, List.of("a"), new BackupManifest.Position("e1", 12)),
             new BackupManifest.Labels("owner", "id"),
-            new BackupManifest.Notes(1, new Branches(List.of("2-1/1/2"), List.of())),
+            new BackupManifest.Notes(1, 3L),
             new BackupManifest.Predecessor(NAME, "ab"),
             new BackupManifest.Verification(9, "2026-01-01T00:00:00Z", 1.5, 7));
     return new ObjectMapper()

@@ -97,6 +97,13 @@ public record Ancestor(
     return kind == Kind.SAME_SITE && startRevision > 0;
   }
 
+  /// Whether a timeline is the named one, and has no later write. An idle cluster goes on saving.
+  boolean coversWritesOf(Timeline other) {
+    return timeline.equals(other.id())
+        && sequence >= Math.min(other.sequence(), other.contents().lastChange())
+        && revision >= other.revision();
+  }
+
   /// Whether a timeline is the named one, and has no later backup.
   boolean reaches(Timeline other) {
     return timeline.equals(other.id())

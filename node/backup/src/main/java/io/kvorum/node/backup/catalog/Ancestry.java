@@ -13,10 +13,10 @@ import java.util.stream.Stream;
 /// Decides where a cluster writes, which timeline is the newest, and which may be pruned. It is
 /// pure, and compares no times.
 ///
-/// A drill and a restore after a disaster look the same, and the original's silence proves nothing.
-/// So a copy succeeds its parent only at the same site, where both cannot exist at once. Elsewhere
-/// it is a branch. Both are candidates, unless the branch has no writes of its own, is a declared
-/// drill, or has fallen silent while its parent went on. No branch prunes.
+/// A restore leaves a timeline out only if another has all its writes, or a person has said so. A
+/// drill and a move look the same, and silence proves nothing. So a copy succeeds its parent only
+/// at the same site, where both cannot exist at once. Elsewhere it is a branch, and both are
+/// candidates as soon as the branch has writes of its own.
 ///
 /// @param timelines those without backups too
 public record Ancestry(List<Timeline> timelines) {
@@ -65,21 +65,17 @@ public record Ancestry(List<Timeline> timelines) {
         List.of(),
         List.of(),
         false,
-        false,
-        Branches.NONE);
+        TimelineContents.UNKNOWN);
   }
 
-  /// What the next backup of a timeline notes of its branches.
-  public Branches branches(Timeline own) {
-    return own.branches().next(counted().filter(other -> isBranch(other, own)).toList());
-  }
-
-  /// Whether a run must save a backup even if the store has not changed, to show that the timeline
-  /// lives. A branch answers each backup that has noted it, or it would pass for silent.
-  public boolean needsBackup(Timeline own) {
-    return !branches(own).equals(own.branches())
-        || counted()
-            .anyMatch(other -> other.branches().hasSeen(own) || succeeded(other).contains(own));
+  /// Whether no client has written to a timeline's store, or to one that it is a copy of. Users do
+  /// not count, because the operator creates them. Such a timeline displaces no other.
+  public boolean isEmpty(Timeline own) {
+    List<Timeline> line = line(own);
+    return line.stream().noneMatch(each -> each.contents().hasKeys())
+        && records(line)
+            .filter(Ancestor::isParent)
+            .allMatch(each -> ids(line).contains(each.timeline()));
   }
 
   /// The timelines that may be the newest. A restore needs exactly one, or a person's choice.
@@ -93,20 +89,16 @@ public record Ancestry(List<Timeline> timelines) {
     List<Timeline> earlier = candidates.stream().flatMap(each -> succeeded(each).stream()).toList();
     List<Timeline> heads = candidates.stream().filter(each -> !earlier.contains(each)).toList();
     heads.forEach(head -> candidates.removeAll(succeeded(head)));
-    // A timeline that is passed over itself displaces no other, or no restore would name that one.
-    List<Timeline> sure =
-        candidates.stream().filter(each -> !isDisplaced(each, candidates)).toList();
-    return candidates.stream().filter(each -> !isDisplaced(each, sure)).toList();
+    for (Timeline copy : List.copyOf(candidates)) {
+      if (candidates.stream().anyMatch(other -> !other.equals(copy) && addsNothing(copy, other))) {
+        candidates.remove(copy);
+      }
+    }
+    return candidates;
   }
 
-  private boolean isDisplaced(Timeline copy, List<Timeline> others) {
-    return others.stream()
-        .filter(other -> !other.equals(copy))
-        .anyMatch(other -> addsNothing(copy, other) || outlives(other, copy));
-  }
-
-  /// The other candidates that share a past or a schedule's name with a timeline. Its branches are
-  /// not its fault, and a drill has no rivals.
+  /// The other candidates that share a past, a site or a schedule's name with a timeline. Its
+  /// branches are not its fault, and a drill has no rivals.
   public List<Timeline> forks(Timeline own) {
     return candidates().stream()
         .filter(other -> !own.isDrill() && areRelated(own, other) && !isBranch(other, own))
@@ -114,20 +106,8 @@ public record Ancestry(List<Timeline> timelines) {
   }
 
   /// The branches of a timeline that are candidates beside it.
-  public List<Timeline> livingBranches(Timeline own) {
+  public List<Timeline> branches(Timeline own) {
     return candidates().stream().filter(other -> !own.isDrill() && isBranch(other, own)).toList();
-  }
-
-  /// The timelines with writes of their own that a restore of `newest` passes over, although nobody
-  /// gave them up. A drill at another site needs no mention.
-  List<Timeline> passedOver(Timeline newest) {
-    return saved()
-        .filter(other ->
-            other.isDrill()
-                ? succeeded(other).contains(newest)
-                : outlives(newest, other) && !addsNothing(other, newest))
-        .filter(other -> !succeeded(newest).contains(other))
-        .toList();
   }
 
   /// What a person must give up to end all forks: those, and what they succeed and `own` does not.
@@ -137,14 +117,22 @@ public record Ancestry(List<Timeline> timelines) {
   }
 
   /// The timelines that this one may prune besides itself: those that a person has given up for its
-  /// writer, and those that it has inherited.
+  /// writer, and those that it has inherited. A branch is spared, because the cluster may have
+  /// moved there.
   public List<Timeline> replacedBy(Timeline own) {
     Stream<Ancestor> givenUp =
         line(own).stream()
             .filter(each -> each.id().equals(own.id()) || each.sharesWriterWith(own))
             .flatMap(each -> each.ancestors().stream())
             .filter(each -> !each.isParent());
-    return reached(own, Stream.concat(givenUp, inherited(own)));
+    List<Ancestor> records = Stream.concat(givenUp, inherited(own)).toList();
+    return prunable(own)
+        .filter(other -> records.stream().anyMatch(each -> each.reaches(other)))
+        .toList();
+  }
+
+  private Stream<Timeline> prunable(Timeline own) {
+    return isEmpty(own) ? Stream.empty() : others(own).filter(other -> !isBranch(other, own));
   }
 
   /// A cluster that was restored from the last backup of a lost one, at its site, has all of its
@@ -158,10 +146,13 @@ public record Ancestry(List<Timeline> timelines) {
             .filter(each -> each.isRestoreAtSameSite() || !each.isParent());
   }
 
-  /// The timelines that this one succeeds but may not prune.
+  /// The timelines that this one succeeds, but prunes only if a person says so.
   public List<Timeline> presumedGone(Timeline own) {
     List<Timeline> replaced = saved().flatMap(each -> replacedBy(each).stream()).toList();
-    return succeeded(own).stream().filter(other -> !replaced.contains(other)).toList();
+    return prunable(own)
+        .filter(succeeded(own)::contains)
+        .filter(other -> !replaced.contains(other))
+        .toList();
   }
 
   /// The IDs of all timelines that this one descends from or supersedes, nearest first.
@@ -199,45 +190,42 @@ public record Ancestry(List<Timeline> timelines) {
         .collect(Collectors.joining(", ", "", some.size() > MAX_SHOWN ? ", ..." : ""));
   }
 
-  private Stream<Timeline> counted() {
-    return saved().filter(each -> !each.isDrill());
+  /// The timelines that a restore considers without being told to.
+  Stream<Timeline> counted() {
+    return saved().filter(each -> !each.isDrill() && !isEmpty(each));
   }
 
   /// The timelines that ended before `later` or one of its parents began, or were given up for
   /// them.
   private List<Timeline> succeeded(Timeline later) {
-    return reached(later, records(line(later)).filter(Ancestor::isFinal));
+    List<Ancestor> records = records(line(later)).filter(Ancestor::isFinal).toList();
+    return others(later)
+        .filter(other -> records.stream().anyMatch(each -> each.coversWritesOf(other)))
+        .toList();
   }
 
-  private List<Timeline> reached(Timeline own, Stream<Ancestor> records) {
-    List<Ancestor> all = records.toList();
-    return saved()
-        .filter(other -> !other.id().equals(own.id()))
-        .filter(other -> all.stream().anyMatch(each -> each.reaches(other)))
-        .toList();
+  private Stream<Timeline> others(Timeline own) {
+    return saved().filter(other -> !other.id().equals(own.id()));
   }
 
   /// Whether `other` descends from a copy that was taken from the site of `own`, and no person has
   /// chosen it.
-  private boolean isBranch(Timeline other, Timeline own) {
+  public boolean isBranch(Timeline other, Timeline own) {
     List<String> home = ids(home(own));
     List<String> line = ids(line(own));
     List<Timeline> apart = line(other).stream().filter(each -> !line.contains(each.id())).toList();
     List<Ancestor> links = records(apart).filter(each -> home.contains(each.timeline())).toList();
     return !other.sharesSiteWith(own)
+        && !isEmpty(own)
         && !links.isEmpty()
         && links.stream().noneMatch(Ancestor::isFinal);
-  }
-
-  private boolean outlives(Timeline own, Timeline other) {
-    return home(own).stream().anyMatch(each -> each.branches().outlived().contains(other.end()))
-        && isBranch(other, own);
   }
 
   /// Whether a copy has no writes of its own, and the other is its original or stands for that.
   private boolean addsNothing(Timeline copy, Timeline other) {
     return copy.ancestors().stream()
-        .filter(source -> source.startRevision() == copy.revision() && !copy.hasOwnAccounts())
+        .filter(source -> source.startRevision() == copy.revision())
+        .filter(_ -> copy.contents().addsOnlyRevisionsTo(other.contents()))
         .anyMatch(source ->
             source.timeline().equals(other.id())
                 ? other.revision() >= source.revision()
@@ -283,8 +271,9 @@ public record Ancestry(List<Timeline> timelines) {
 
   private boolean areRelated(Timeline own, Timeline other) {
     return !other.id().equals(own.id())
-        && !(Collections.disjoint(family(own), family(other))
-            && Collections.disjoint(own.owners(), other.owners()));
+        && (own.sharesSiteWith(other)
+            || !Collections.disjoint(family(own), family(other))
+            || !Collections.disjoint(own.owners(), other.owners()));
   }
 
   /// The cluster IDs of a timeline and its ancestors.

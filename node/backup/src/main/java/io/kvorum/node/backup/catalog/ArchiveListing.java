@@ -3,13 +3,16 @@ package io.kvorum.node.backup.catalog;
 import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.backup.ArchiveException.Reason;
 import io.kvorum.node.backup.destination.Destination;
+import io.kvorum.node.backup.destination.StoredObject;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /// All timelines of a destination. Other directories are not listed.
 public final class ArchiveListing {
@@ -61,7 +64,6 @@ public final class ArchiveListing {
         .forEach(Catalog::requireReadable);
     Catalog catalog = catalog(own);
     catalog.open(own, purpose, newAncestors);
-    catalog.note(ancestry().branches(catalog.timeline()));
     return catalog;
   }
 
@@ -79,10 +81,6 @@ public final class ArchiveListing {
       doubts.add(
           "timeline %s is a copy of %s, whose backups are not in this destination; that is to be expected if you have changed the destination, and otherwise these may be the backups of a drill, so check the data"
               .formatted(found.directory().timeline(), String.join(", ", missing)));
-    }
-    List<Timeline> passed = ancestry().passedOver(found.timeline());
-    if (!wanted.equals(found.directory().timeline()) && !passed.isEmpty()) {
-      doubts.add("taken for drills, and not restored: " + Ancestry.describe(passed));
     }
     catalogs.values().stream()
         .filter(other -> !other.equals(found) && !other.timeline().isDrill())
@@ -109,30 +107,57 @@ public final class ArchiveListing {
     }
     List<Timeline> named = named(wanted);
     List<Timeline> candidates = all.candidates(named::contains);
-    // Only drills are left, and those are restored by name.
+    // Drills and empty stores are restored only by name.
     List<Timeline> found = candidates.isEmpty() ? named : candidates;
     if (found.size() == 1 && !(candidates.isEmpty() && wanted.isEmpty())) {
       return requireManifest(catalog(found.getFirst()));
     }
-    throw new ArchiveException(
-        found.isEmpty() ? Reason.NO_BACKUP : Reason.AMBIGUOUS_CLUSTER,
-        "%s holds %s; choose a timeline (--cluster-id): %s"
-            .formatted(
-                destination.uri(""),
-                found.isEmpty()
-                    ? "no backup of " + wanted
-                    : candidates.isEmpty()
-                        ? "only drills"
-                        : "several timelines that may be the newest",
-                Ancestry.describe(found.isEmpty() ? all.saved().toList() : found)));
+    if (found.isEmpty()) {
+      throw choice(Reason.NO_BACKUP, "no backup of " + wanted, all.saved().toList());
+    }
+    if (found.stream().allMatch(all::isEmpty)) {
+      throw noData(found);
+    }
+    throw choice(
+        Reason.AMBIGUOUS_CLUSTER,
+        candidates.isEmpty() ? "only drills" : "several timelines that may be the newest",
+        found);
   }
 
-  /// The timeline that had begun last at a time, apart from drills. Each restore begins one, so it
-  /// has the state of that time if any has.
+  private ArchiveException noData(List<Timeline> empty) {
+    return choice(
+        Reason.NO_BACKUP,
+        "only backups of a store that no client had written to, so check the address",
+        empty);
+  }
+
+  private ArchiveException choice(Reason reason, String holds, List<Timeline> timelines) {
+    return new ArchiveException(
+        reason,
+        "%s holds %s; choose a timeline (--cluster-id): %s"
+            .formatted(destination.uri(""), holds, Ancestry.describe(timelines)));
+  }
+
+  /// Whether the destination has nothing that may be a backup, apart from those of empty stores.
+  public boolean hasNoData() {
+    Ancestry all = ancestry();
+    List<String> empty =
+        all.saved()
+            .filter(all::isEmpty)
+            .map(each -> catalog(each).directory().name() + "/")
+            .toList();
+    return destination.list("").stream()
+        .map(StoredObject::name)
+        .filter(name -> empty.stream().noneMatch(name::startsWith))
+        .noneMatch(name -> name.matches(".*(/(full|delta|manifests)/.*|\\.db)"));
+  }
+
+  /// The timeline that had begun last at a time, apart from drills and empty stores. Each restore
+  /// begins one, so it has the state of that time if any has.
   public Optional<Timeline> timelineAt(Instant time) {
     return ancestry()
-        .saved()
-        .filter(each -> !each.isDrill() && !each.backups().getFirst().time().isAfter(time))
+        .counted()
+        .filter(each -> !each.backups().getFirst().time().isAfter(time))
         .max(Comparator.comparing(each -> each.backups().getFirst().time()));
   }
 
@@ -159,6 +184,31 @@ public final class ArchiveListing {
       }
     }
     return found;
+  }
+
+  /// Like [#findToRestore], for a running cluster whose owner has named no timeline. Its own last
+  /// backup may not be the newest data. If it has begun empty beside the real backups, those are.
+  ///
+  /// @param revision the one to restore; empty for the newest
+  public Catalog findInPlace(String clusterId, OptionalLong revision) {
+    Catalog found = findToRestore(clusterId);
+    Timeline own = found.timeline();
+    Ancestry all = ancestry();
+    List<Timeline> forks = all.forks(own);
+    if (revision.orElse(own.revision()) != own.revision()
+        || (forks.isEmpty() && !all.isEmpty(own))) {
+      return found;
+    }
+    if (all.isEmpty(own) && forks.size() == 1 && revision.isEmpty()) {
+      return findToRestore(forks.getFirst().id());
+    }
+    List<Timeline> others = forks.isEmpty() ? all.candidates() : forks;
+    throw others.isEmpty()
+        ? noData(List.of(own))
+        : choice(
+            Reason.AMBIGUOUS_CLUSTER,
+            "other data beside this cluster's timeline " + own.id(),
+            Stream.concat(others.stream(), Stream.of(own)).toList());
   }
 
   private static Catalog requireManifest(Catalog catalog) {

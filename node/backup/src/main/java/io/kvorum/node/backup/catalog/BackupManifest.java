@@ -21,6 +21,7 @@ import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -87,6 +88,13 @@ public record BackupManifest(
       return v2 == null ? "" : v2.sha256();
     }
 
+    private boolean hasWritesOf(Contents next) {
+      return revision == next.revision
+          && authRevision == next.authRevision
+          && accountsSha256.equals(next.accountsSha256)
+          && v2Sha256().equals(next.v2Sha256());
+    }
+
     /// Whether the leases and accounts are those of `revision`.
     public boolean hasOwnState() {
       return stateRevision == revision;
@@ -124,7 +132,19 @@ public record BackupManifest(
   /// What the timeline knew when it saved this backup.
   ///
   /// @param firstAuthRevision that of the timeline's first backup
-  public record Notes(long firstAuthRevision, Branches branches) {}
+  /// @param lastChange the sequence number of the earlier backup since which no key or account has
+  ///   changed. Null if there is none, or if the program that saved the backup could not tell.
+  public record Notes(long firstAuthRevision, @Nullable Long lastChange) {
+
+    /// The notes of the backup that follows `last`.
+    static Notes after(Optional<BackupManifest> last, Contents next) {
+      return new Notes(
+          last.map(each -> each.notes().firstAuthRevision()).orElse(next.authRevision()),
+          last.filter(each -> each.contents().hasWritesOf(next))
+              .map(BackupManifest::lastChange)
+              .orElse(null));
+    }
+  }
 
   /// Whose backup it is, and which command made it. Both may be empty.
   public record Labels(String owner, String id) {}
@@ -138,9 +158,18 @@ public record BackupManifest(
     return BackupName.parse(name).orElseThrow();
   }
 
+  /// The sequence number of the last backup up to this one that saved a write.
+  long lastChange() {
+    return Objects.requireNonNullElseGet(notes.lastChange(), () -> backup().sequence());
+  }
+
   /// The JSON text, with a checksum of its other fields.
   String toJson() {
     ObjectNode fields = JSON.valueToTree(this);
+    // Kvorum 0.1.0 rejects a manifest without these lists.
+    ObjectNode branches = fields.withObjectProperty("notes").putObject("branches");
+    branches.putArray("outlived");
+    branches.putArray("living");
     fields.put(CHECKSUM, checksum(JsonTrees.write(fields)));
     try {
       return JSON.writerWithDefaultPrettyPrinter().writeValueAsString(fields) + "\n";
@@ -228,7 +257,8 @@ public record BackupManifest(
     if (type.equals(double.class)) {
       return json.isNumber();
     }
-    return json.isIntegralNumber() && (type.equals(long.class) || type.equals(int.class));
+    return json.isIntegralNumber()
+        && List.<Type>of(long.class, Long.class, int.class).contains(type);
   }
 
   private static String checksum(String json) {

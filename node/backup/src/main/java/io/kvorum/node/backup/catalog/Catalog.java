@@ -62,9 +62,6 @@ public final class Catalog {
   private final List<Ancestor> ancestors = new ArrayList<>();
   private boolean isDrill;
 
-  /// What the manifests of this run note.
-  private Branches branches = Branches.NONE;
-
   Catalog(ClusterDirectory directory, List<StoredObject> listed) {
     this.directory = directory;
     for (StoredObject object : listed) {
@@ -306,9 +303,11 @@ public final class Catalog {
             : backups(),
         List.copyOf(ancestors),
         isDrill,
-        last.filter(each -> each.contents().authRevision() == each.notes().firstAuthRevision())
-            .isEmpty(),
-        last.map(each -> each.notes().branches()).orElse(Branches.NONE));
+        TimelineContents.of(
+            last,
+            backups.stream().mapToLong(BackupName::sequence).max().orElse(0),
+            Stream.concat(backups.stream(), lastUpload().stream())
+                .mapToLong(BackupName::revision)));
   }
 
   /// Fails if [#timeline] was denied a part of its answer.
@@ -353,22 +352,14 @@ public final class Catalog {
     }
   }
 
-  /// Sets what the manifests of this run note.
-  void note(Branches seen) {
-    branches = seen;
-  }
-
   /// Uploads a backup.
   public BackupManifest publish(BackupDraft draft, Consumer<String> progress) {
-    long firstAuthRevision =
-        lastManifest(Comparator.comparingLong(BackupName::sequence))
-            .map(last -> last.notes().firstAuthRevision())
-            .orElse(draft.contents().authRevision());
+    Optional<BackupManifest> last = lastManifest(Comparator.comparingLong(BackupName::sequence));
     BackupManifest manifest =
         directory.publish(
             draft,
             lastSequence,
-            new BackupManifest.Notes(firstAuthRevision, branches),
+            BackupManifest.Notes.after(last, draft.contents()),
             ProgressStream.begin(progress, "uploading revision " + draft.contents().revision()));
     lastSequence = manifest.backup().sequence();
     manifests.put(manifest.backup(), manifest);

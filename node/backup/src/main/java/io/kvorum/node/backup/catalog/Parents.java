@@ -13,7 +13,8 @@ import java.util.stream.Stream;
 
 /// Decides which [Ancestor] records a run adds to its timeline. It is pure.
 ///
-/// @param isContinued whether the store has all writes of a timeline of its own cluster ID
+/// @param isContinued whether the store has all writes of a timeline of its own cluster ID, or of
+///   an earlier import
 public record Parents(
     Ancestry all, ArchiveWriter writer, Predicate<Timeline> isContinued, Instant now) {
 
@@ -43,10 +44,13 @@ public record Parents(
       boolean isOwnPast =
           own.sharesWriterWith(other) && all.current(other.clusterId(), writer).equals(other);
       // A bare ID ended in a restore or recovery that a person has confirmed. A standby follows its
-      // source by itself, also back to an older state.
+      // source by itself, also back to an older state, so it must show that it lacks nothing.
       boolean isReplaced = isOwnPast && writer.ancestors().contains(other.clusterId());
       if (isReplaced
-          || (isOwnPast && writer.ancestors().contains(other.clusterId() + "/reimported"))) {
+          || (isOwnPast
+              && writer.ancestors().contains(other.clusterId() + "/reimported")
+              && own.backups().isEmpty()
+              && isContinued.test(other))) {
         wanted.add(Ancestor.of(Kind.SAME_SITE, other, now.toEpochMilli()));
       }
       if (isReplaced

@@ -12,8 +12,6 @@ import java.util.stream.Collectors;
 /// @param site see [ArchiveWriter]
 /// @param backups in [BackupName#ORDER]
 /// @param isDrill whether a person has said so. It never counts as the newest then.
-/// @param hasOwnAccounts whether users or roles have changed since its first backup
-/// @param branches as its last backup saw them
 public record Timeline(
     String clusterId,
     int number,
@@ -22,8 +20,7 @@ public record Timeline(
     List<BackupName> backups,
     List<Ancestor> ancestors,
     boolean isDrill,
-    boolean hasOwnAccounts,
-    Branches branches) {
+    TimelineContents contents) {
 
   /// A cluster ID, and optionally the number of one of its timelines.
   public static final Pattern NAME = Pattern.compile("([0-9a-f]{1,16})(?:-([1-9]\\d{0,5}))?");
@@ -40,7 +37,7 @@ public record Timeline(
     return backups.stream().mapToLong(BackupName::revision).max().orElse(0);
   }
 
-  /// Names the timeline as it is now. A person gives up this state, and no later one.
+  /// Names the timeline as it is now. A person gives up this state, and no later write.
   public String end() {
     return id() + "/" + sequence() + "/" + revision();
   }

@@ -24,7 +24,6 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 
 /// Backs a running store up into a destination. Each run chooses its timeline, checks the owner,
 /// saves, moves the hold, and applies retention, in that order.
@@ -83,12 +82,12 @@ public record Archiver(
             .orElse(current);
     Timeline next = all.next(own.clusterId(), request.writer());
     Function<Timeline, ChainWriter> open =
-        timeline -> {
-          Catalog catalog =
-              listing.open(timeline, request.writer().purpose(), parents.missing(timeline));
-          return new ChainWriter(
-              this, catalog, request, epochs, listing.ancestry().needsBackup(catalog.timeline()));
-        };
+        timeline ->
+            new ChainWriter(
+                this,
+                listing.open(timeline, request.writer().purpose(), parents.missing(timeline)),
+                request,
+                epochs);
     try {
       return run(listing, open.apply(parents.areOutdated(own) ? next : own), counts, step);
     } catch (ChainWriter.Forked _) {
@@ -122,47 +121,25 @@ public record Archiver(
       }
     }
     Catalog after = prune(listing, writer, warnings);
-    Ancestry ancestry = listing.ancestry();
-    Timeline own = catalog.timeline();
-    List<Timeline> presumed = ancestry.presumedGone(own);
-    if (!presumed.isEmpty() && !own.isDrill()) {
-      warnings.add(
-          "retention spares the timelines that this cluster was copied from. To let it delete them, "
-              + advice(presumed, own));
-    }
-    List<Timeline> living = ancestry.livingBranches(own);
-    if (!living.isEmpty()) {
-      warnings.add(
-          "a restore will ask which timeline to take while these copies are saved too: %s. If they are drills, say so there (--drill)"
-              .formatted(Ancestry.describe(living)));
-    }
-    List<Timeline> forks = ancestry.forks(own);
+    var advice = new TimelineAdvice(listing.ancestry(), catalog.timeline());
+    warnings.addAll(advice.warnings());
     return new BackupOutcome(
         saved.backup(),
         directory.uri(saved.backup().backup().dataObject()),
         !saved.made(),
         saved.gap(),
         ArchiveSummary.of(after),
-        own.id(),
-        forks.isEmpty()
-            ? ""
-            : "this cluster is saved in timeline %s, but the newest may be %s. If this cluster is a drill, say so (--drill). If it has the right data, give up those backups: %s"
-                .formatted(own.id(), Ancestry.describe(forks), advice(ancestry.rivals(own), own)),
+        directory.timeline(),
+        advice.fork(),
         warnings);
-  }
-
-  private static String advice(List<Timeline> others, Timeline own) {
-    return "set --supersede=%s --supersede-by=%s"
-        .formatted(
-            others.stream()
-                .limit(Ancestry.MAX_SHOWN)
-                .map(Timeline::end)
-                .collect(Collectors.joining(",")),
-            own.id());
   }
 
   /// Whether the store is known to have all writes of a timeline.
   private boolean continues(EpochHistory epochs, Catalog other) {
+    // An import has neither the ID nor the epochs of the one before it, but the source's revisions.
+    if (!other.directory().clusterId().equals(store.origin().clusterID())) {
+      return store.revision() >= other.timeline().revision();
+    }
     boolean isByHand = other.timeline().writer().isEmpty();
     return other
         .lastUpload()

@@ -19,13 +19,7 @@ import java.util.OptionalLong;
 /// Adds full backups and deltas to the newest chain, or starts a new one.
 ///
 /// @param epochs the store's, from before the run read any data
-/// @param needsBackup whether to save a delta even if nothing has changed
-record ChainWriter(
-    Archiver archiver,
-    Catalog catalog,
-    BackupRequest request,
-    EpochHistory epochs,
-    boolean needsBackup) {
+record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, EpochHistory epochs) {
 
   /// The store may lack writes that the timeline holds, so it must go on in a new one.
   static final class Forked extends RuntimeException {
@@ -224,7 +218,7 @@ record ChainWriter(
       if (delta == null) {
         return new Extension.Rejected(compacted(newest));
       }
-      if (!needsBackup && changesNothing(delta.contents(), newest.contents())) {
+      if (changesNothing(delta.contents(), newest.contents())) {
         return new Extension.Done(last, false);
       }
       goal = Math.min(goal, delta.contents().stateRevision());

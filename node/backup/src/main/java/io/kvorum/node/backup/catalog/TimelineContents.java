@@ -1,0 +1,42 @@
+package io.kvorum.node.backup.catalog;
+
+import java.util.Optional;
+import java.util.stream.LongStream;
+
+/// What a timeline's last manifest tells about the writes in it.
+///
+/// @param hasKeys whether its backups have a key of either API, or the deletion of one
+/// @param hasOwnAccounts whether users or roles have changed since its first backup
+/// @param v2Sha256 the hash of its tree of API v2; empty if it has none
+/// @param lastChange the sequence number of the last backup that saved a write
+public record TimelineContents(
+    boolean hasKeys, boolean hasOwnAccounts, String v2Sha256, long lastChange) {
+
+  /// Without a manifest, anything may have been written.
+  public static final TimelineContents UNKNOWN =
+      new TimelineContents(true, true, "", Long.MAX_VALUE);
+
+  /// @param last the last manifest that can be read
+  /// @param sequence the number of the last backup
+  /// @param revisions those of all uploads. A new store may have been bumped, so it is no proof of
+  ///   a write that one is high, but only that two differ.
+  static TimelineContents of(Optional<BackupManifest> last, long sequence, LongStream revisions) {
+    if (last.isEmpty()) {
+      return UNKNOWN;
+    }
+    BackupManifest manifest = last.orElseThrow();
+    BackupManifest.Contents contents = manifest.contents();
+    return new TimelineContents(
+        !contents.lastChanges().isEmpty()
+            || !contents.v2Sha256().isEmpty()
+            || revisions.anyMatch(revision -> revision != contents.revision()),
+        contents.authRevision() != manifest.notes().firstAuthRevision(),
+        contents.v2Sha256(),
+        manifest.backup().sequence() == sequence ? manifest.lastChange() : sequence);
+  }
+
+  /// Whether a copy has none of those writes that leave its revision as it is.
+  boolean addsOnlyRevisionsTo(TimelineContents original) {
+    return !hasOwnAccounts && (v2Sha256.isEmpty() || v2Sha256.equals(original.v2Sha256));
+  }
+}
