@@ -4,6 +4,7 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.kvorum.crds.BootstrapSpec;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Defaults;
+import io.kvorum.crds.Reason;
 import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupSchedule;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The state that a restore goes back to, as far as Kubernetes' objects tell. The factories reject
@@ -42,6 +44,17 @@ record RestorePoint(
     StoreBackupScheduleStatus.Point last = lastBackup(cluster, schedule);
     if (last == null) {
       return new RestorePoint(source, null, null, true, List.of(noBackup(cluster, schedule)));
+    }
+    if (Stream.ofNullable(schedule.getStatus().conditions())
+        .flatMap(List::stream)
+        .anyMatch(each -> Reason.FORKED.text().equals(each.getReason()))) {
+      return new RestorePoint(
+          source,
+          null,
+          null,
+          false,
+          List.of(
+              "The destination has other backups too. If no client has written to this cluster, you get those. Otherwise the restore changes nothing, and names the timelines for --from-cluster-id."));
     }
     return backups.stream()
         .filter(backup -> backup.getSpec().destination().equals(schedule.getSpec().destination()))

@@ -79,6 +79,8 @@ final class IncidentCommandsTest {
 
   private final List<String> created = new CopyOnWriteArrayList<>();
 
+  private volatile String schedule = SCHEDULE;
+
   @BeforeEach
   void prepare() throws IOException {
     Files.writeString(
@@ -89,7 +91,12 @@ final class IncidentCommandsTest {
         contexts: [{name: here, context: {cluster: here, namespace: team}}]
         """
             .formatted(server.url("/")));
-    answer(OURS + "storebackupschedules", 200, list(SCHEDULE));
+    server
+        .expect()
+        .get()
+        .withPath(OURS + "storebackupschedules")
+        .andReply(200, _ -> list(schedule))
+        .always();
     answer(OURS + "storebackups/old", 200, backup("Succeeded"));
     answer(OURS + "storebackups/broken", 200, backup("Failed"));
     answer(CORE + "persistentvolumeclaims/demo-2", 200, CLAIM.formatted("demo-2", "demo"));
@@ -236,6 +243,20 @@ final class IncidentCommandsTest {
     assertThat(run("restore demo --yes", null).out())
         .contains("goes back to revision 9 of 2026-01-02T03:05:00Z");
     assertThat(created).singleElement().asString().contains("'at':{'revision':9}");
+  }
+
+  /// The cluster may have begun empty, and its own last revision is not what its owner wants then.
+  @Test
+  void restore_withoutASource_leavesThePointToTheJob_ifTheBackupsHaveForked() {
+    cluster("None");
+    answer(PODS, 200, list());
+    schedule =
+        SCHEDULE.replace(
+            "\"conditions\": [",
+            "\"conditions\": [{\"type\": \"Ready\", \"reason\": \"Forked\"}, ");
+
+    assertThat(run("restore demo --yes", null).out()).contains("--from-cluster-id");
+    assertThat(created).singleElement().asString().doesNotContain("'at'");
   }
 
   @Test

@@ -172,7 +172,8 @@ public final class ScheduleStatusBuilder {
         .map(text ->
             new Finding(
                 Reason.FORKED,
-                text + ". To return to another timeline, restore in place with it as clusterID"));
+                "%s. To get the data of another timeline, run kubectl kvorum restore %s --from-cluster-id TIMELINE"
+                    .formatted(text, settings.cluster())));
   }
 
   /// The obstacle of the current run, which has its own clock. Any run may wait for a node, so that

@@ -291,10 +291,11 @@ public final class VolumeJobs {
                     .filter(_ -> asked.job() == null)
                     .map(each -> each.getSpec().job())
                     .orElse(asked.job())));
-    if (draft instanceof Draft.Ready(CtlJob job)
-        && schedule.isPresent()
-        && asked.at() != null
-        && !step.survivor().isEmpty()) {
+    if (!(draft instanceof Draft.Ready(CtlJob job)) || schedule.isEmpty()) {
+      return draft;
+    }
+    job.flag("in-place", asked.clusterID() == null ? true : null);
+    if (asked.at() != null && !step.survivor().isEmpty()) {
       job.connect(List.of(step.survivor()), asked.confirmClusterID());
 
       job.flag("save-first", settings.runsEtcd() ? "full" : "delta");

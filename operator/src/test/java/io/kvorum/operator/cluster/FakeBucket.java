@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.node.backup.catalog.Ancestry;
 import io.kvorum.node.backup.catalog.ArchiveWriter;
 import io.kvorum.node.backup.catalog.BackupName;
-import io.kvorum.node.backup.catalog.Branches;
 import io.kvorum.node.backup.catalog.Parents;
 import io.kvorum.node.backup.catalog.Timeline;
+import io.kvorum.node.backup.catalog.TimelineContents;
 import io.kvorum.node.backup.retention.AncestorRetention;
 import io.kvorum.node.backup.retention.RetentionPlan;
 import io.kvorum.node.backup.retention.RetentionPolicy;
@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Invariants: a cluster deletes only its own backups, those that a person gave up for it, and
 /// those that the cluster could which it was restored from, if it has taken that one's place; the
-/// newest holds every saved write that no person gave up, except those of a drill that is declared
-/// or outlived; a cluster that is not the newest is told; the newest has no write of a drill.
+/// newest holds every saved write that no person gave up, except those of a declared drill; a
+/// cluster that is not the newest is told; the newest has no write of a drill.
 final class FakeBucket {
   static final String OWNER = "default/nightly";
   static final int NO_CRASH = Integer.MAX_VALUE;
@@ -139,7 +139,7 @@ final class FakeBucket {
       data = new Data(next.writes(), data.revision() + 1_000, next.savedAt());
     }
 
-    /// A person writes what the status suggests.
+    /// A person writes what the status suggests, for a fork or for drills that are gone.
     void supersedeForks() {
       superseded =
           ancestry().rivals(ancestry().current(id, new ArchiveWriter(uid))).stream()
@@ -162,9 +162,6 @@ final class FakeBucket {
 
   /// Retention leaves the last sequence number of a timeline.
   private final Map<String, Long> sequences = new HashMap<>();
-
-  /// The true order of the timelines' last backups.
-  private final Map<String, Integer> lastUploads = new HashMap<>();
 
   private final Set<Bug> bugs = EnumSet.noneOf(Bug.class);
   private final BitSet waived = new BitSet();
@@ -262,8 +259,7 @@ final class FakeBucket {
             chosen.backups(),
             Stream.concat(chosen.ancestors().stream(), parents.missing(chosen).stream()).toList(),
             cluster.isDeclaredDrill,
-            false,
-            chosen.branches());
+            chosen.contents());
     timelines.put(own.id(), own);
     if (own.id().equals(cluster.supersededBy)) {
       before
@@ -275,10 +271,10 @@ final class FakeBucket {
       return false;
     }
     var backups = new ArrayList<>(own.backups());
-    if (full || cluster.data.revision() != own.revision() || ancestry().needsBackup(own)) {
+    if (full || cluster.data.revision() != own.revision()) {
       backups.add(upload(cluster, own, full || backups.isEmpty(), now));
     }
-    Timeline saved = with(own, backups, ancestry().branches(own));
+    Timeline saved = with(own, backups);
     timelines.put(saved.id(), saved);
     assertThat(cluster.data.has(newest(own)))
         .as("a fork is taken for the future of %s", own.id())
@@ -289,6 +285,7 @@ final class FakeBucket {
     List<Timeline> candidates = checkedCandidates();
     assertThat(
             cluster.isDeclaredDrill
+                || ancestry().isEmpty(saved)
                 || !cluster.forks.isEmpty()
                 || candidates.stream().anyMatch(each -> each.id().equals(saved.id())))
         .as("%s is a candidate, or is told of a fork", saved.id())
@@ -347,7 +344,6 @@ final class FakeBucket {
             0,
             BackupName.tag(cluster.owner),
             newId());
-    lastUploads.put(own.id(), serial.getAndIncrement());
     truth.put(name, new Data(cluster.data.writes(), revision, now));
     return name;
   }
@@ -378,10 +374,17 @@ final class FakeBucket {
         .as("%s deletes a backup of another cluster, %s", cluster.id, id)
         .isTrue();
     List<BackupName> left = from.backups().stream().filter(each -> !each.equals(name)).toList();
-    timelines.put(id, with(from, left, left.isEmpty() ? Branches.NONE : from.branches()));
+    timelines.put(id, with(from, left));
   }
 
-  private static Timeline with(Timeline from, List<BackupName> backups, Branches branches) {
+  private Timeline with(Timeline from, List<BackupName> backups) {
+    long lastChange =
+        backups.stream()
+            .filter(name -> name.revision() == backups.getLast().revision())
+            .mapToLong(BackupName::sequence)
+            .min()
+            .orElse(0);
+    boolean hasKeys = backups.isEmpty() || !data(backups.getLast()).writes().isEmpty();
     return new Timeline(
         from.clusterId(),
         from.number(),
@@ -390,8 +393,7 @@ final class FakeBucket {
         backups,
         from.ancestors(),
         from.isDrill(),
-        false,
-        branches);
+        new TimelineContents(hasKeys, false, "", lastChange));
   }
 
   private List<Timeline> checkedCandidates() {
@@ -400,7 +402,7 @@ final class FakeBucket {
     var hidden = new BitSet();
     ancestry
         .saved()
-        .filter(each -> !each.isDrill() && !isOutlivedDrill(each))
+        .filter(each -> !each.isDrill())
         .forEach(each -> hidden.or(newest(each).writes()));
     candidates.forEach(each -> hidden.andNot(newest(each).writes()));
     hidden.andNot(waived);
@@ -413,19 +415,10 @@ final class FakeBucket {
     return candidates;
   }
 
-  /// Whether a timeline is not production's, and one at another site has been saved after it.
-  private boolean isOutlivedDrill(Timeline drill) {
-    return !drill.site().equals(sites.getFirst().cluster().site)
-        && timelines.values().stream()
-            .filter(other -> !other.site().equals(drill.site()))
-            .anyMatch(other ->
-                lastUploads.getOrDefault(other.id(), 0) > lastUploads.getOrDefault(drill.id(), 0));
-  }
-
   private void checkIsProductions(Timeline newest) {
     Cluster production = sites.getFirst().cluster();
     Timeline own = ancestry().current(production.id, new ArchiveWriter(production.uid));
-    if (!own.backups().isEmpty() && !isChosen) {
+    if (!own.backups().isEmpty() && !ancestry().isEmpty(own) && !isChosen) {
       assertThat(
               newest(newest).writes().stream()
                   .filter(write -> !production.data.writes().get(write))

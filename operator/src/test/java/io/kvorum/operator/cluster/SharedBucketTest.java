@@ -32,13 +32,14 @@ final class SharedBucketTest {
   }
 
   @Test
-  void drillsAndDisasters_neverForkProduction_andItIsRestoredOnceTheDrillsAreGone() {
+  void drillsAndDisasters_neverForkProduction_andItIsRestoredOnceItSupersedesTheDrills() {
     Seeds.forEach(
         50,
         random -> {
           var bucket = new FakeBucket();
           FakeBucket.Cluster production = new FakeBackups(bucket, world).cluster();
           String site = production.site;
+          production.write();
           save(bucket, production);
           for (int round = 0; round < 3; round++) {
             FakeBucket.Cluster drill =
@@ -57,6 +58,7 @@ final class SharedBucketTest {
               production.replace(bucket.oldest(production));
             }
             save(bucket, production);
+            production.supersedeForks();
             save(bucket, production);
             assertThat(bucket.candidates()).containsExactly(production.timeline);
             if (random.nextBoolean()) {

@@ -437,6 +437,7 @@ final class AncestryTest {
 
     assertThatThrownBy(() -> newest("")).hasMessageContainingAll("no client", "e-1 (");
     assertThat(newest("e")).isEqualTo("e-1");
+    assertThat(new ArchiveListing(fixture.destination).find("").backups()).as("listed").hasSize(1);
     assertThat(new ArchiveListing(fixture.destination).hasNoData()).isTrue();
 
     empty.store.v2Index++;

@@ -71,8 +71,8 @@ final class DataDirectoryCommandsTest {
     succeed("restore", backup.toString(), data("plain"), NO_BUMP);
     succeed("restore", backup.toString(), data("file"));
     succeed("restore", plain, "--from-data-dir", "--save-to=" + archive, data("copy"));
-    succeed("restore", archive, data("archived"));
-    succeed("restore", archive, data("chosen"), "--bump-revision=7");
+    succeed("restore", archive, named(archive), data("archived"));
+    succeed("restore", archive, named(archive), data("chosen"), "--bump-revision=7");
 
     assertThat(Stream.of("empty", "plain", "file", "copy", "archived", "chosen"))
         .map(name -> JsonTrees.parseObject(succeed("inspect", data(name), "-w", "json").output()))
@@ -86,6 +86,29 @@ final class DataDirectoryCommandsTest {
             "8 8");
     assertThat(CommandRun.of("restore", archive, data("open"), COMPACTED + "=false").errors())
         .contains("must be set together");
+  }
+
+  /// A mistyped address has the backups of the store that began empty there.
+  @Test
+  void archiveOfAnEmptyStore_holdsNoData() throws IOException {
+    String archive = Files.createDirectory(directory.resolve("archive")).toString();
+    succeed("restore", archive, "--or-empty", data("first"));
+    String first = directory.resolve("first").toString();
+    succeed("restore", first, "--from-data-dir", "--save-to=" + archive, data("copy"));
+
+    assertThat(CommandRun.of("restore", archive, data("plain")).errors()).contains("no client");
+    assertThat(
+            CommandRun.of("restore", archive, named(archive), "--in-place", data("in-place"))
+                .errors())
+        .contains("no client");
+    assertThat(succeed("restore", archive, "--or-empty", data("second"), "-w", "json").output())
+        .contains("was empty");
+    assertThat(succeed("backup", "list", archive).output()).contains("full");
+  }
+
+  /// Names the only cluster of an archive, as the restore of an empty store must.
+  private static String named(String archive) {
+    return "--cluster-id=" + Objects.requireNonNull(Path.of(archive).toFile().list())[0];
   }
 
   /// The cluster has a backup at revision 1, and one after a promotion.
@@ -137,6 +160,7 @@ final class DataDirectoryCommandsTest {
             CommandRun.of(
                 "restore",
                 archive,
+                named(archive),
                 "--revision=" + revision,
                 "--save-first=delta",
                 "--endpoints=127.0.0.1:1",

@@ -32,6 +32,9 @@ final class ArchiveRestore {
               FlagSpec.text(
                   "backup", "", "restore this backup; with a revision or time, its chain"),
               ArchiveFlags.CLUSTER_ID,
+              FlagSpec.toggle(
+                  "in-place",
+                  "--cluster-id is the replaced cluster; check that it has the newest data"),
               FlagSpec.toggle("from-data-dir", "SOURCE is the data directory of a stopped member"),
               ArchiveFlags.EXPECT_CLUSTER_ID,
               FlagSpec.text("save-to", "", "with --from-data-dir: first save it in this archive"),

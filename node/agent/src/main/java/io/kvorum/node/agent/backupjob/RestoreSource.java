@@ -39,6 +39,7 @@ import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 
@@ -152,9 +153,7 @@ sealed interface RestoreSource extends AutoCloseable {
 
     @Override
     public boolean startsEmpty() {
-      return run.flags().values().on("or-empty")
-          && destination.list("").stream()
-              .noneMatch(object -> object.name().matches(".*(/(full|delta|manifests)/.*|\\.db)"));
+      return run.flags().values().on("or-empty") && new ArchiveListing(destination).hasNoData();
     }
 
     @Override
@@ -257,11 +256,22 @@ sealed interface RestoreSource extends AutoCloseable {
       }
     }
 
+    private boolean isInPlace() {
+      return run.flags().values().on("in-place");
+    }
+
     private Catalog catalog(ArchiveReport report) {
       run.progress("listing " + uri());
       String wanted = run.flags().clusterId("cluster-id");
       var listing = new ArchiveListing(destination);
-      Catalog catalog = listing.findToRestore(wanted);
+      Catalog catalog =
+          switch (point) {
+            case RestorePoint.Newest _ when isInPlace() ->
+                listing.findInPlace(wanted, OptionalLong.empty());
+            case RestorePoint.AtRevision(long revision) when isInPlace() ->
+                listing.findInPlace(wanted, OptionalLong.of(revision));
+            default -> listing.findToRestore(wanted);
+          };
       report.warn(listing.doubts(catalog, wanted));
       report.put(
           "earlierTimelines",

@@ -190,8 +190,7 @@ public record Ancestry(List<Timeline> timelines) {
         .collect(Collectors.joining(", ", "", some.size() > MAX_SHOWN ? ", ..." : ""));
   }
 
-  /// The timelines that a restore considers without being told to.
-  Stream<Timeline> counted() {
+  private Stream<Timeline> counted() {
     return saved().filter(each -> !each.isDrill() && !isEmpty(each));
   }
 

@@ -107,9 +107,9 @@ public final class ArchiveListing {
     }
     List<Timeline> named = named(wanted);
     List<Timeline> candidates = all.candidates(named::contains);
-    // Drills and empty stores are restored only by name.
+    // Without a candidate, only drills and empty stores are left. A drill must be named.
     List<Timeline> found = candidates.isEmpty() ? named : candidates;
-    if (found.size() == 1 && !(candidates.isEmpty() && wanted.isEmpty())) {
+    if (found.size() == 1 && !(found.getFirst().isDrill() && wanted.isEmpty())) {
       return requireManifest(catalog(found.getFirst()));
     }
     if (found.isEmpty()) {
@@ -152,12 +152,12 @@ public final class ArchiveListing {
         .noneMatch(name -> name.matches(".*(/(full|delta|manifests)/.*|\\.db)"));
   }
 
-  /// The timeline that had begun last at a time, apart from drills and empty stores. Each restore
-  /// begins one, so it has the state of that time if any has.
+  /// The timeline that had begun last at a time, apart from drills. Each restore begins one, so it
+  /// has the state of that time if any has.
   public Optional<Timeline> timelineAt(Instant time) {
     return ancestry()
-        .counted()
-        .filter(each -> !each.backups().getFirst().time().isAfter(time))
+        .saved()
+        .filter(each -> !each.isDrill() && !each.backups().getFirst().time().isAfter(time))
         .max(Comparator.comparing(each -> each.backups().getFirst().time()));
   }
 
@@ -169,9 +169,13 @@ public final class ArchiveListing {
         .toList();
   }
 
-  /// Like [#find], but one side of a fork does not become the newest by the loss of the other.
+  /// Like [#find], but an empty store must be named, and one side of a fork does not become the
+  /// newest by the loss of the other.
   public Catalog findToRestore(String wanted) {
     Catalog found = find(wanted);
+    if (wanted.isEmpty() && ancestry().isEmpty(found.timeline())) {
+      throw noData(List.of(found.timeline()));
+    }
     for (Ancestor parent : ancestry().missingOriginals(found.timeline())) {
       String rival = parent.timeline();
       if (parent.kind() == Ancestor.Kind.OTHER_SITE
