@@ -246,9 +246,11 @@ public final class Bootstrap {
       ClusterInquiry.Findings found =
           ask(cluster, new ClusterInquiry.Purpose.NewCluster(clusterId));
       found.known().forEach(known -> requireUnstarted(known.view(), clusterId, memberId));
-      if (found.known().isEmpty()
-          || found.majorityBootstraps()
-          || found.known().stream().anyMatch(known -> known.view().clusterId() == clusterId)) {
+      if (found.known().stream().anyMatch(known -> known.view().clusterId() == clusterId)) {
+        return;
+      }
+      found.known().forEach(known -> requireNoPartOf(cluster, known));
+      if (found.known().isEmpty() || found.majorityBootstraps()) {
         return;
       }
       Answer.Known foreignPeer = found.known().getFirst();
@@ -262,6 +264,24 @@ public final class Bootstrap {
               "a peer belongs to another cluster; waiting until a majority starts this one."
                   + " If that is not the plan, check --initial-cluster and --initial-cluster-token");
       LockSupport.parkNanos(timeouts.objections().toNanos());
+    }
+  }
+
+  /// A member's id follows from the token and its URLs. So a cluster that has only ids of these
+  /// members was meant to be this one, and began with a shorter list, as when DNS is late.
+  private static void requireNoPartOf(InitialCluster cluster, Answer.Known peer) {
+    List<Long> ids = cluster.initialMembers().stream().map(NamedMember::memberId).toList();
+    List<Long> running = peer.view().members().stream().map(NamedMember::memberId).toList();
+    if (!running.isEmpty() && ids.containsAll(running)) {
+      throw configuration(
+          ("the peer at %s runs cluster %s, which has the same token but only %d of these %d"
+                  + " members: add this member to it with 'member add', or choose another"
+                  + " --initial-cluster-token to form a second cluster")
+              .formatted(
+                  peer.from(),
+                  MemberIds.text(peer.view().clusterId()),
+                  running.size(),
+                  ids.size()));
     }
   }
 

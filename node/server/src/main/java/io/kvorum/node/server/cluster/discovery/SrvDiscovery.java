@@ -148,6 +148,12 @@ public final class SrvDiscovery {
       }
     }
     LOG.info("discovery: DNS lists {}", pairs);
+    if (found && number == 0) {
+      return new Outcome.Nothing(
+          "the SRV records list only this member: publish those of the others, or form a cluster"
+              + " of one with --initial-cluster",
+          true);
+    }
     if (found) {
       return new Outcome.Members(String.join(",", pairs));
     }

@@ -75,13 +75,13 @@ final class SrvDiscoveryTest {
 
   @Test
   void aSuffix_makesOtherNames() {
-    records("etcd-server-blue", 1);
+    records("etcd-server-blue", 1, 2);
     assertThat(
             find(
                 new DiscoveryConfig.Dns("example.com", "blue"),
                 "a",
                 "http://infra1.example.com:2380"))
-        .isEqualTo("a=http://infra1.example.com:2380");
+        .isEqualTo("a=http://infra1.example.com:2380,0=http://infra2.example.com:2380");
     assertThat(asked)
         .containsExactly("etcd-server-ssl-blue example.com", "etcd-server-blue example.com");
   }
@@ -100,6 +100,14 @@ final class SrvDiscoveryTest {
         .hasMessage(
             "bootstrap at http://infra1.example.com:2380 from DNS has scheme mismatch with expected"
                 + " peer https://infra1.example.com:2380");
+  }
+
+  /// While the records are still being published, each member may see only its own.
+  @Test
+  void aMemberThatFindsOnlyItself_formsNoCluster() {
+    records("etcd-server", 1);
+    assertThatThrownBy(() -> find(PLACE, "a", "http://infra1.example.com:2380"))
+        .hasMessageStartingWith("the SRV records list only this member");
   }
 
   @Test
