@@ -63,9 +63,10 @@ spec:
             properties:
               auth:
                 description: 'Set this field, even to {}, to make clients log in.
-                  Without it the operator does not manage authentication: a new cluster
-                  admits everyone, and restored or imported data keeps its own setting.
-                  The field cannot be removed while enabled is true.'
+                  Without it a new cluster has no users, and restored or imported
+                  data keeps its own setting. If you remove it while authentication
+                  is on, the cluster keeps these settings: only enabled: false turns
+                  it off.'
                 properties:
                   enabled:
                     default: true
@@ -1547,8 +1548,8 @@ spec:
                     caOverlap: 168h
                   peer:
                     source: Operator
-                description: TLS settings. By default only traffic between members
-                  is encrypted.
+                description: TLS settings. By default a new cluster encrypts all traffic,
+                  and serves only clients with a certificate.
                 properties:
                   client:
                     default:
@@ -1607,7 +1608,8 @@ spec:
                         description: 'Secret whose key ca.crt holds the CAs that sign
                           the clients'' certificates. Members then admit only those
                           clients, and not the ones with a certificate from the members''
-                          own CA. It needs the engine Kvorum and peer TLS. Default:
+                          own CA. It needs the engine Kvorum and peer TLS. If you
+                          remove the field, the cluster keeps that Secret. Default:
                           the ca.crt of the source.'
                         properties:
                           name:
@@ -1685,9 +1687,10 @@ spec:
                         description: 'Where certificates come from. Operator: the
                           operator issues and renews them with its own CA. CertManager:
                           cert-manager issues them, using issuerRef. Secret: you provide
-                          them in secretRef. None: traffic is not encrypted. Default:
-                          None. Once TLS is on, the field cannot be removed: only
-                          an explicit None turns it off.'
+                          them in secretRef. None: traffic is not encrypted. Without
+                          this field, a cluster keeps the TLS that it has. A new cluster
+                          then gets Operator, so that only clients with a certificate
+                          are served, and an import gets None.'
                         enum:
                         - Operator
                         - CertManager
@@ -1711,21 +1714,8 @@ spec:
                         or CertManager
                       rule: (has(self.source) && self.source in ['Secret', 'CertManager'])
                         || !(has(self.clientCASecretRef) || has(self.newIssuer))
-                    - message: this edit removes tls.client.source, which would turn
-                        off TLS for clients; keep tls.client as it is, or set tls.client.source
-                        to None to turn TLS off
-                      rule: has(self.source) || !has(oldSelf.source) || oldSelf.source
-                        == 'None'
-                    - message: this edit removes clientCASecretRef, which would admit
-                        every client with a certificate from the CA of the members;
-                        keep the field, or to admit those clients, set it to the Secret
-                        that has the certificate of the members
-                      rule: has(self.clientCASecretRef) || !has(oldSelf.clientCASecretRef)
-                        || (has(self.clientAuth) && self.clientAuth == 'None') ||
-                        !has(self.source) || self.source in ['Operator', 'None']
-                    - message: 'clientAuth and applicationSecretMetadata do not turn
-                        TLS on; add source: Operator to encrypt the traffic of clients,
-                        or remove them'
+                    - message: 'clientAuth and applicationSecretMetadata need a source;
+                        add source: Operator, or remove them'
                       rule: has(self.source) || !(has(self.clientAuth) || has(self.applicationSecretMetadata))
                   peer:
                     default:
@@ -1829,15 +1819,251 @@ spec:
             - message: upstream etcd has no audit log; remove config.auditLevel
               rule: self.engine != 'Etcd' || !has(self.config.auditLevel) || self.config.auditLevel
                 == 'None'
-            - message: this edit removes auth, so the operator would revoke the tenants
-                and stop enforcing authentication; keep auth as it is, or set auth.enabled
-                to false to turn authentication off
-              rule: has(self.auth) || !has(oldSelf.auth) || !oldSelf.auth.enabled
           status:
             default:
               observedGeneration: -1
             description: State of the cluster, as last observed by the operator.
             properties:
+              access:
+                description: 'The client TLS and the authentication that apply: those
+                  of the spec, and what the cluster keeps where the spec is silent.'
+                properties:
+                  auth:
+                    description: As spec.auth. It is not set while the operator does
+                      not manage authentication.
+                    properties:
+                      enabled:
+                        default: true
+                        description: Whether clients must log in. The default applies
+                          only if auth is set. An edit restarts no member.
+                        type: boolean
+                      rootPasswordSecretRef:
+                        description: 'A Secret with the password that root should
+                          have. Changing the Secret changes the password. Default:
+                          the operator generates one, unless the store already has
+                          a root that the operator does not manage, as after an import.
+                          A password that the operator manages is also in the Secret
+                          NAME-root.'
+                        properties:
+                          key:
+                            default: password
+                            description: Key that holds the password.
+                            maxLength: 253
+                            pattern: ^[-._A-Za-z0-9]+$
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      tenants:
+                        description: Other namespaces that may have StoreUsers of
+                          this cluster. They need the engine Kvorum and peer TLS.
+                        items:
+                          properties:
+                            namespace:
+                              description: Name of the namespace.
+                              maxLength: 63
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                              type: string
+                            prefix:
+                              description: Its users can reach only keys with this
+                                prefix. It must not overlap that of another tenant.
+                              maxLength: 256
+                              minLength: 1
+                              type: string
+                            quotaBytes:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              description: 'Its users'' writes are rejected when the
+                                keys under the prefix take this much. Default: no
+                                limit.'
+                              minimum: 1.0
+                              pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                              x-kubernetes-int-or-string: true
+                          required:
+                          - namespace
+                          - prefix
+                          type: object
+                        maxItems: 1000
+                        type: array
+                        x-kubernetes-list-type: atomic
+                    type: object
+                    x-kubernetes-validations:
+                    - message: tenants need authentication; without it each could
+                        read the others' keys
+                      rule: self.enabled || !has(self.tenants)
+                  clientTLS:
+                    description: As spec.tls.client, but always with a source.
+                    properties:
+                      applicationSecretMetadata:
+                        description: Labels and annotations of the Secret for applications,
+                          which exists when source is Operator.
+                        properties:
+                          annotations:
+                            additionalProperties:
+                              type: string
+                            description: Annotations to add.
+                            maxProperties: 64
+                            type: object
+                            x-kubernetes-validations:
+                            - message: each key must be a qualified name such as example.org/team,
+                                and must not start with kvorum.io/
+                              rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                                && !key.startsWith('kvorum.io/'))
+                          labels:
+                            additionalProperties:
+                              pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$
+                              type: string
+                            description: Labels to add.
+                            maxProperties: 64
+                            type: object
+                            x-kubernetes-validations:
+                            - message: each key must be a qualified name such as example.org/team,
+                                and must not start with kvorum.io/
+                              rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                                && !key.startsWith('kvorum.io/'))
+                        type: object
+                      caOverlap:
+                        default: 168h
+                        description: How long members go on trusting clients of a
+                          CA that was replaced. With the source Operator or newIssuer
+                          HoldBack, they also keep their old certificate, and the
+                          overlap ends sooner if that expires. Lower it if a key has
+                          leaked; that also shortens an overlap that has begun.
+                        format: duration
+                        maxLength: 28
+                        pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                        type: string
+                      clientAuth:
+                        description: 'Whether clients must present a certificate,
+                          may, or are not asked for one. It has no effect when source
+                          is None. Default: Required.'
+                        enum:
+                        - Required
+                        - Optional
+                        - None
+                        type: string
+                      clientCASecretRef:
+                        description: 'Secret whose key ca.crt holds the CAs that sign
+                          the clients'' certificates. Members then admit only those
+                          clients, and not the ones with a certificate from the members''
+                          own CA. It needs the engine Kvorum and peer TLS. If you
+                          remove the field, the cluster keeps that Secret. Default:
+                          the ca.crt of the source.'
+                        properties:
+                          name:
+                            description: Name of the object.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      extraDNSNames:
+                        description: Further names in the members' certificate, for
+                          clients that connect by an outside name.
+                        items:
+                          pattern: ^(\*\.)?([a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?\.)*[a-z]([-a-z0-9]{0,61}[a-z0-9])?$
+                          type: string
+                        maxItems: 64
+                        type: array
+                        x-kubernetes-list-type: set
+                      extraIPAddresses:
+                        description: Further addresses in the members' certificate,
+                          such as those of nodes or of a load balancer.
+                        items:
+                          pattern: ^((25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])(\.(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])){3}|([0-9a-fA-F]{0,4}:){2,7}[0-9a-fA-F]{0,4})$
+                          type: string
+                        maxItems: 64
+                        type: array
+                        x-kubernetes-list-type: set
+                      issuerRef:
+                        description: The cert-manager issuer. It must provide ca.crt.
+                          It is required when source is CertManager.
+                        properties:
+                          group:
+                            default: cert-manager.io
+                            description: API group of the issuer.
+                            maxLength: 253
+                            type: string
+                          kind:
+                            default: Issuer
+                            description: Kind of the issuer, such as Issuer or ClusterIssuer.
+                            maxLength: 63
+                            type: string
+                          name:
+                            description: Name of the issuer.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      newIssuer:
+                        description: 'What members do when their renewed certificate
+                          comes from a new CA. Serve: they present it at once, so
+                          applications that trust only the old CA cannot connect.
+                          HoldBack: they present the old one during caOverlap, so
+                          applications that trust only the new CA cannot connect.
+                          Default: Serve.'
+                        enum:
+                        - Serve
+                        - HoldBack
+                        type: string
+                      secretRef:
+                        description: Secret that contains tls.crt, tls.key and ca.crt.
+                          It is required when source is Secret.
+                        properties:
+                          name:
+                            description: Name of the object.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      source:
+                        description: 'Where certificates come from. Operator: the
+                          operator issues and renews them with its own CA. CertManager:
+                          cert-manager issues them, using issuerRef. Secret: you provide
+                          them in secretRef. None: traffic is not encrypted. Without
+                          this field, a cluster keeps the TLS that it has. A new cluster
+                          then gets Operator, so that only clients with a certificate
+                          are served, and an import gets None.'
+                        enum:
+                        - Operator
+                        - CertManager
+                        - Secret
+                        - None
+                        type: string
+                    type: object
+                    x-kubernetes-validations:
+                    - message: secretRef is required when source is Secret, and not
+                        allowed otherwise
+                      rule: (has(self.source) && self.source == 'Secret') == has(self.secretRef)
+                    - message: issuerRef is required when source is CertManager, and
+                        not allowed otherwise
+                      rule: (has(self.source) && self.source == 'CertManager') ==
+                        has(self.issuerRef)
+                    - message: extraDNSNames and extraIPAddresses need the source
+                        Operator or CertManager
+                      rule: (has(self.source) && self.source in ['Operator', 'CertManager'])
+                        || !(has(self.extraDNSNames) || has(self.extraIPAddresses))
+                    - message: clientCASecretRef and newIssuer need the source Secret
+                        or CertManager
+                      rule: (has(self.source) && self.source in ['Secret', 'CertManager'])
+                        || !(has(self.clientCASecretRef) || has(self.newIssuer))
+                    - message: 'clientAuth and applicationSecretMetadata need a source;
+                        add source: Operator, or remove them'
+                      rule: has(self.source) || !(has(self.clientAuth) || has(self.applicationSecretMetadata))
+                required:
+                - clientTLS
+                type: object
               change:
                 description: The membership change or restart in progress. Only one
                   runs at a time.

@@ -46,10 +46,6 @@ import org.jspecify.annotations.Nullable;
     value =
         "self.engine != 'Etcd' || !has(self.config.auditLevel) || self.config.auditLevel == 'None'",
     message = "upstream etcd has no audit log; remove config.auditLevel")
-@ValidationRule(
-    value = "has(self.auth) || !has(oldSelf.auth) || !oldSelf.auth.enabled",
-    message =
-        "this edit removes auth, so the operator would revoke the tenants and stop enforcing authentication; keep auth as it is, or set auth.enabled to false to turn authentication off")
 public record StoreClusterSpec(
     @Default("3")
         @SpecReplicas
@@ -97,10 +93,10 @@ public record StoreClusterSpec(
         @Nullable JobSpec job,
     @Default("{}")
         @JsonPropertyDescription(
-            "TLS settings. By default only traffic between members is encrypted.")
+            "TLS settings. By default a new cluster encrypts all traffic, and serves only clients with a certificate.")
         TlsSpec tls,
     @JsonPropertyDescription(
-            "Set this field, even to {}, to make clients log in. Without it the operator does not manage authentication: a new cluster admits everyone, and restored or imported data keeps its own setting. The field cannot be removed while enabled is true.")
+            "Set this field, even to {}, to make clients log in. Without it a new cluster has no users, and restored or imported data keeps its own setting. If you remove it while authentication is on, the cluster keeps these settings: only enabled: false turns it off.")
         @Nullable AuthSpec auth,
     @Default("{}") @JsonPropertyDescription("Controls when the operator replaces a failed member.")
         FailurePolicySpec failurePolicy,

@@ -62,11 +62,14 @@ public record StoreClusterStatus(
         @Nullable RestoredData restoredFrom,
     @JsonPropertyDescription(
             "How far a standby has followed its source. It is absent once the cluster takes writes.")
-        @Nullable StandbyStatus standby) {
+        @Nullable StandbyStatus standby,
+    @JsonPropertyDescription(
+            "The client TLS and the authentication that apply: those of the spec, and what the cluster keeps where the spec is silent.")
+        @Nullable Access access) {
   public static final StoreClusterStatus EMPTY =
       new StoreClusterStatus(
           null, null, null, null, null, null, null, null, null, null, null, null, null, null, null,
-          null, null, null, null, null);
+          null, null, null, null, null, null);
 
   /// Leaves out a warning without a reason, and a change without a type. A value of a later
   /// operator is read as null, and with such a part the API server would reject the whole status.

@@ -76,8 +76,9 @@ public record TlsSpec(
           @Nullable IssuerRef issuerRef)
       implements Issuance {}
 
-  /// `spec.tls.client`. The API server gives `source` and `clientAuth` no default, because its
-  /// rules see an object only with the defaults. They could not tell what a manifest leaves out.
+  /// `spec.tls.client`. The API server gives `source` and `clientAuth` no default, because a
+  /// cluster keeps what its manifest leaves out. So both are null in a spec that is not completed
+  /// yet.
   @ApiType
   @ValidationRule(
       value = "(has(self.source) && self.source == 'Secret') == has(self.secretRef)",
@@ -94,21 +95,12 @@ public record TlsSpec(
           "(has(self.source) && self.source in ['Secret', 'CertManager']) || !(has(self.clientCASecretRef) || has(self.newIssuer))",
       message = "clientCASecretRef and newIssuer need the source Secret or CertManager")
   @ValidationRule(
-      value = "has(self.source) || !has(oldSelf.source) || oldSelf.source == 'None'",
-      message =
-          "this edit removes tls.client.source, which would turn off TLS for clients; keep tls.client as it is, or set tls.client.source to None to turn TLS off")
-  @ValidationRule(
-      value =
-          "has(self.clientCASecretRef) || !has(oldSelf.clientCASecretRef) || (has(self.clientAuth) && self.clientAuth == 'None') || !has(self.source) || self.source in ['Operator', 'None']",
-      message =
-          "this edit removes clientCASecretRef, which would admit every client with a certificate from the CA of the members; keep the field, or to admit those clients, set it to the Secret that has the certificate of the members")
-  @ValidationRule(
       value = "has(self.source) || !(has(self.clientAuth) || has(self.applicationSecretMetadata))",
       message =
-          "clientAuth and applicationSecretMetadata do not turn TLS on; add source: Operator to encrypt the traffic of clients, or remove them")
+          "clientAuth and applicationSecretMetadata need a source; add source: Operator, or remove them")
   public record Client(
       @JsonPropertyDescription(
-              "Where certificates come from. Operator: the operator issues and renews them with its own CA. CertManager: cert-manager issues them, using issuerRef. Secret: you provide them in secretRef. None: traffic is not encrypted. Default: None. Once TLS is on, the field cannot be removed: only an explicit None turns it off.")
+              "Where certificates come from. Operator: the operator issues and renews them with its own CA. CertManager: cert-manager issues them, using issuerRef. Secret: you provide them in secretRef. None: traffic is not encrypted. Without this field, a cluster keeps the TLS that it has. A new cluster then gets Operator, so that only clients with a certificate are served, and an import gets None.")
           Source source,
       @JsonPropertyDescription(
               "Secret that contains tls.crt, tls.key and ca.crt. It is required when source is Secret.")
@@ -120,7 +112,7 @@ public record TlsSpec(
               "Whether clients must present a certificate, may, or are not asked for one. It has no effect when source is None. Default: Required.")
           ClientAuth clientAuth,
       @JsonPropertyDescription(
-              "Secret whose key ca.crt holds the CAs that sign the clients' certificates. Members then admit only those clients, and not the ones with a certificate from the members' own CA. It needs the engine Kvorum and peer TLS. Default: the ca.crt of the source.")
+              "Secret whose key ca.crt holds the CAs that sign the clients' certificates. Members then admit only those clients, and not the ones with a certificate from the members' own CA. It needs the engine Kvorum and peer TLS. If you remove the field, the cluster keeps that Secret. Default: the ca.crt of the source.")
           @Nullable ObjectRef clientCASecretRef,
       @JsonPropertyDescription(
               "What members do when their renewed certificate comes from a new CA. Serve: they present it at once, so applications that trust only the old CA cannot connect. HoldBack: they present the old one during caOverlap, so applications that trust only the new CA cannot connect. Default: Serve.")
@@ -157,8 +149,13 @@ public record TlsSpec(
       implements Issuance {
 
     public Client {
-      source = Objects.requireNonNullElse(source, Source.NONE);
-      clientAuth = Objects.requireNonNullElse(clientAuth, ClientAuth.REQUIRED);
+      if (Objects.nonNull(source)) {
+        clientAuth = Objects.requireNonNullElse(clientAuth, ClientAuth.REQUIRED);
+      }
+    }
+
+    public boolean hasSource() {
+      return Objects.nonNull(source);
     }
   }
 

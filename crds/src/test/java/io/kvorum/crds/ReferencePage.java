@@ -63,7 +63,7 @@ final class ReferencePage {
           object.path("required").valueStream().anyMatch(n -> n.asText().equals(property.getKey()));
       page.append("| `%s` | %s | %s |\n".formatted(name, type(field, required), meaning(field)));
       JsonNode inner = field.has("items") ? field.path("items") : field;
-      if (isOurs(inner)) {
+      if (isOurs(inner) && !field.path("description").asText().startsWith("As spec.")) {
         addRows(page, name + (field.has("items") ? "[]." : "."), inner);
       }
     }

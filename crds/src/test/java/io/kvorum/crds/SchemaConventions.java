@@ -124,11 +124,6 @@ final class SchemaConventions {
     }
     admitOnlyReadable(name, field);
 
-    // The generator passes a default through the record's constructor, which may fill in a field
-    // that the API server must leave out.
-    if (type == TlsSpec.Client.class) {
-      field.setDefault(JsonNodeFactory.instance.objectNode());
-    }
     // The API server validates a default before it applies the defaults within it.
     if (field.getDefault() instanceof ObjectNode all && all.isEmpty()) {
       field

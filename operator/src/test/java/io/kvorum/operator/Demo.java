@@ -1,8 +1,10 @@
 package io.kvorum.operator;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.CustomResource;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreMember;
@@ -32,10 +34,22 @@ public final class Demo {
   public static final String UID = "7b1e0a52-0000-4000-8000-000000000001";
   public static final String CLIENT_TLS = "tls: {client: {source: Operator}}";
 
+  private static final KubernetesSerialization JSON = new KubernetesSerialization();
+
   private Demo() {}
 
-  /// The cluster with these fields in its spec.
+  /// The cluster with these fields in its spec. It serves in plaintext unless they name a source.
   public static StoreCluster cluster(String fields) {
+    ObjectNode cluster = JSON.convertValue(stating(fields), ObjectNode.class);
+    ObjectNode client = cluster.withObject("/spec/tls/client");
+    if (!client.has("source")) {
+      client.put("source", "None");
+    }
+    return JSON.convertValue(cluster, StoreCluster.class);
+  }
+
+  /// The cluster with only these fields in its spec.
+  public static StoreCluster stating(String fields) {
     return Serialization.unmarshal(
         "metadata: {name: demo, namespace: default, uid: %s}\nspec: {%s}".formatted(UID, fields),
         StoreCluster.class);

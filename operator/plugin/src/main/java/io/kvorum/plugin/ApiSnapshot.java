@@ -76,7 +76,8 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
   ClusterSettings settings(StoreCluster cluster) {
     return ClusterSettings.of(
         cluster,
-        new PodPolicy(defaultRepository(), List.of(), true, openShift, PodPolicy.DEFAULT_DOMAIN));
+        new PodPolicy(defaultRepository(), List.of(), true, openShift, PodPolicy.DEFAULT_DOMAIN),
+        Observer.keptAccess(cluster, this));
   }
 
   /// The value of the operator's `--store-repository` flag, inferred from the members' Pods.

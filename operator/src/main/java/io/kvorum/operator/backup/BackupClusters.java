@@ -9,8 +9,10 @@ import io.kvorum.operator.kubernetes.StoreStates;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.KeptAccess;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.operator.store.SeenRevisions;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
@@ -49,13 +51,12 @@ public final class BackupClusters {
         client.resources(StoreCluster.class).inNamespace(namespace).withName(name).get();
 
     var naming = new Naming(name, namespace);
+    StoreCluster object = cluster == null ? standIn(naming) : cluster;
+    ClusterRecord record = cluster == null ? ClusterRecord.NONE : clusterRecord(cluster);
     ClusterSettings settings =
-        ClusterSettings.of(cluster == null ? standIn(naming) : cluster, policy);
+        ClusterSettings.of(object, policy, KeptAccess.of(object, record, List.of(), List.of()));
     BackupSource source =
-        BackupSource.of(
-            settings,
-            cluster,
-            settings.replicas() == 0 ? clusterRecord(settings) : ClusterRecord.NONE);
+        BackupSource.of(settings, cluster, settings.replicas() == 0 ? record : ClusterRecord.NONE);
     return new Found(
         source,
         cluster != null && !cluster.isMarkedForDeletion(),
@@ -64,10 +65,11 @@ public final class BackupClusters {
         settings.inheritedMetadata());
   }
 
-  private ClusterRecord clusterRecord(ClusterSettings settings) {
-    Naming naming = settings.naming();
-    StoreState state = StoreStates.get(client, naming.namespace(), naming.cluster());
-    return StoreStates.read(state, settings.uid(), ClusterRecord.class).orElse(ClusterRecord.NONE);
+  private ClusterRecord clusterRecord(StoreCluster cluster) {
+    var metadata = cluster.getMetadata();
+    StoreState state = StoreStates.get(client, metadata.getNamespace(), metadata.getName());
+    return StoreStates.read(state, metadata.getUid(), ClusterRecord.class)
+        .orElse(ClusterRecord.NONE);
   }
 
   /// Adds the site, which tells a cluster from its drills.

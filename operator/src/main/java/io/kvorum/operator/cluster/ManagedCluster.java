@@ -4,6 +4,7 @@ import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
+import io.kvorum.crds.Access;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterSpec;
@@ -107,7 +108,7 @@ final class ManagedCluster implements AutoCloseable {
 
   private final RejectedSteps rejections = new RejectedSteps();
 
-  /// Kept while the spec is the same, because it caches the desired state.
+  /// Kept while the spec and the kept access are the same, because it caches the desired state.
   private ClusterSettings settings;
 
   private StoreClusterSpec spec;
@@ -164,12 +165,12 @@ final class ManagedCluster implements AutoCloseable {
   /// @param save writes the status, and returns false if the StoreCluster has changed
   Duration reconcile(StoreCluster cluster, Predicate<StoreClusterStatus> save) {
     ClusterView view = observe(cluster);
-    Decision decision = Planner.next(settings.desired(), view.observed());
+    Decision decision = plan(view.observed());
     if (AbsenceRules.mustConfirm(
         settings.desired(), view.observed(), decision.step(), cluster.getStatus())) {
       certificates.invalidate();
       view = caches.bypassed(() -> observe(cluster));
-      decision = Planner.next(settings.desired(), view.observed());
+      decision = plan(view.observed());
     }
     ObservedState observed = view.observed();
     Step step = decision.step();
@@ -189,6 +190,10 @@ final class ManagedCluster implements AutoCloseable {
         isFresh
             && hasOwnUsers
             && users.sync(shared.informers().users(id), caches.list(Pod.class, settings.naming()));
+    // Whoever waits for Ready may revert the edit at once, so the record comes first.
+    if (outcome instanceof StepOutcome.Nothing && rememberAccess(situation).isPresent()) {
+      return AFTER_A_WRITE;
+    }
     var result =
         new StepResult(
             decision,
@@ -226,6 +231,17 @@ final class ManagedCluster implements AutoCloseable {
     return isFresh && !observed.standby().cutOvers().isEmpty()
         ? WHILE_WAITING
         : pause(step, outcome);
+  }
+
+  private Decision plan(ObservedState observed) {
+    Decision planned = Planner.next(settings.desired(), observed);
+    return rememberAccess(new Situation(settings.desired(), observed))
+        .map(step -> new Decision(step, planned.objections()))
+        .orElse(planned);
+  }
+
+  private Optional<Step> rememberAccess(Situation s) {
+    return AccessRules.remember(settings.access(), s, users.isAuthEnabled());
   }
 
   /// Whether a step still holds, given the StoreCluster that was read after the observation. After
@@ -279,7 +295,11 @@ final class ManagedCluster implements AutoCloseable {
             settings,
             new Observer.Environment(found, rejections.at(shared.clock().instant())));
     // A volume that has grown meanwhile would make the cluster look ready with its former quota.
-    return observer.smallestVolumeBytes(settings) == volumeBytes ? view : observe(cluster);
+    // And no step may rest on another record than the settings do.
+    return observer.smallestVolumeBytes(settings) == volumeBytes
+            && Observer.keptAccess(cluster, caches).equals(settings.access().kept())
+        ? view
+        : observe(cluster);
   }
 
   private StepOutcome perform(ClusterView view, Step step) {
@@ -308,8 +328,12 @@ final class ManagedCluster implements AutoCloseable {
 
   /// An edit may be the fix for what Kubernetes rejected, so everything is tried again.
   private void followSpec(StoreCluster cluster) {
-    if (!cluster.getSpec().equals(spec)) {
-      settings = ClusterSettings.of(cluster, shared.policy());
+    Access kept = Observer.keptAccess(cluster, caches);
+    boolean isEdited = !cluster.getSpec().equals(spec);
+    if (isEdited || !kept.equals(settings.access().kept())) {
+      settings = ClusterSettings.of(cluster, shared.policy(), kept);
+    }
+    if (isEdited) {
       spec = cluster.getSpec();
       rejections.clear();
     }
@@ -344,7 +368,7 @@ final class ManagedCluster implements AutoCloseable {
 
   /// Takes all steps of a deletion. Nothing calls again once the StoreCluster is gone.
   void delete(StoreCluster cluster, boolean vanished) {
-    followSpec(cluster);
+    settings = ClusterSettings.of(cluster, shared.policy());
     var ownership = new Ownership(shared.client(), shared.informers());
     for (int steps = 0; steps < MOST_DELETION_STEPS; steps++) {
       Step step = Planner.next(settings.desired(), ownership.observeDeletion(settings, vanished));

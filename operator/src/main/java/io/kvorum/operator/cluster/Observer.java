@@ -12,6 +12,7 @@ import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kvorum.crds.Access;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.ObjectRef;
 import io.kvorum.crds.OperationType;
@@ -53,6 +54,7 @@ import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.VolumeState;
 import io.kvorum.operator.objects.ClusterObjects;
 import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.KeptAccess;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.ObjectCache;
 import io.kvorum.operator.objects.PodTemplate;
@@ -115,6 +117,18 @@ public final class Observer {
   /// The record in a StoreState. A new cluster has none yet.
   public static ClusterRecord clusterRecord(@Nullable StoreState state, String uid) {
     return StoreStates.read(state, uid, ClusterRecord.class).orElse(ClusterRecord.NONE);
+  }
+
+  /// What the cluster keeps where its spec is silent. The settings need it, so it is read first.
+  public static Access keptAccess(StoreCluster cluster, ObjectCache caches) {
+    var naming = new Naming(cluster.getMetadata().getName(), cluster.getMetadata().getNamespace());
+    return KeptAccess.of(
+        cluster,
+        clusterRecord(
+            caches.get(StoreState.class, naming.namespace(), naming.cluster()).orElse(null),
+            Objects.requireNonNullElse(cluster.getMetadata().getUid(), "")),
+        caches.list(PersistentVolumeClaim.class, naming),
+        caches.list(Pod.class, naming));
   }
 
   public ClusterView observe(StoreCluster cluster, ClusterSettings settings, Environment around) {

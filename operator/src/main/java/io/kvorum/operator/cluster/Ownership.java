@@ -108,7 +108,8 @@ public final class Ownership {
   StepOutcome setOwner(ClusterSettings settings, Step.SetVolumeOwner step) {
     volumes(settings)
         .filter(volume -> volume.getMetadata().getName().equals(step.member()))
-        .forEach(volume -> claim(settings, volume, step.owned()));
+        .forEach(
+            volume -> recent.wrote(patch(volume, List.of(owners(settings, volume, step.owned())))));
     return new StepOutcome.Applied();
   }
 
@@ -261,15 +262,6 @@ public final class Ownership {
 
   /// Sets the labels and owner reference that the object should have while the cluster exists.
   HasMetadata claim(ClusterSettings settings, HasMetadata object) {
-    return claim(settings, object, !(object instanceof PersistentVolumeClaim));
-  }
-
-  private HasMetadata claim(ClusterSettings settings, HasMetadata object, boolean owned) {
-    var owners = new ArrayList<>(object.getMetadata().getOwnerReferences());
-    owners.removeIf(owner -> settings.uid().equals(owner.getUid()));
-    if (owned) {
-      owners.add(ClusterObjects.owner(settings));
-    }
     ObjectMeta inherited = Labels.inherit(settings, object);
     Map<String, String> labels = inherited.getLabels();
     labels.put(Labels.CLUSTER, settings.naming().cluster());
@@ -283,9 +275,18 @@ public final class Ownership {
             List.of(
                 new Operation("add", "/metadata/labels", labels),
                 new Operation("add", "/metadata/annotations", inherited.getAnnotations()),
-                new Operation("add", "/metadata/ownerReferences", owners)));
+                owners(settings, object, !(object instanceof PersistentVolumeClaim))));
     recent.wrote(patched);
     return patched;
+  }
+
+  private static Operation owners(ClusterSettings settings, HasMetadata object, boolean owned) {
+    var owners = new ArrayList<>(object.getMetadata().getOwnerReferences());
+    owners.removeIf(owner -> settings.uid().equals(owner.getUid()));
+    if (owned) {
+      owners.add(ClusterObjects.owner(settings));
+    }
+    return new Operation("add", "/metadata/ownerReferences", owners);
   }
 
   StepOutcome setFinalizer(ClusterSettings settings, boolean wanted) {

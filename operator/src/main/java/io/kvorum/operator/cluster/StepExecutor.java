@@ -201,7 +201,7 @@ public final class StepExecutor {
                   client,
                   view.state(),
                   ClusterObjects.metadata(settings, settings.naming().cluster()).build(),
-                  record));
+                  record.keepingAtFirst(settings.access().firstRecord())));
       case Step.OfStandby standby ->
           new StandbySteps(client, settings)
               .perform(

@@ -55,7 +55,7 @@ public final class StoreStates {
       throw new NewerRecordException(state.getMetadata(), format, FORMAT);
     }
     try {
-      return Optional.of(JSON.treeToValue(state.getSpec().data(), type));
+      return Optional.of(JSON.treeToValue(RollbackGuard.remove(state.getSpec().data()), type));
     } catch (JsonProcessingException e) {
       LOG.warn(
           "StoreState {}/{} cannot be parsed: {}",
@@ -94,7 +94,7 @@ public final class StoreStates {
   }
 
   public static StoreStateSpec spec(String ownerUid, Object record) {
-    ObjectNode fields = JSON.valueToTree(record);
+    ObjectNode fields = RollbackGuard.add(JSON.valueToTree(record));
     return new StoreStateSpec(ownerUid, fields.put(FORMAT_FIELD, FORMAT));
   }
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// names.
 ///
 /// Invariants: `bootstrapped` never becomes false again, only a recovery changes `clusterId`, and
-/// `lastSerial` never decreases.
+/// `lastSerial` never decreases. Only a record that 0.1.0 has written lacks `access`.
 public record ClusterRecord(
     boolean bootstrapped,
     @Nullable String clusterId,
@@ -26,10 +26,11 @@ public record ClusterRecord(
     long lastChangeId,
     DataOrigin origin,
     LastSeen lastSeen,
-    @Nullable Hibernation hibernation) {
+    @Nullable Hibernation hibernation,
+    @Nullable AccessRecord access) {
   public static final ClusterRecord NONE =
       new ClusterRecord(
-          false, null, 0, null, null, null, 0, DataOrigin.NONE, LastSeen.NOTHING, null);
+          false, null, 0, null, null, null, 0, DataOrigin.NONE, LastSeen.NOTHING, null, null);
 
   public ClusterRecord {
     Objects.requireNonNull(origin, "origin");
@@ -137,7 +138,8 @@ public record ClusterRecord(
         lastChangeId,
         origin,
         seen,
-        hibernation);
+        hibernation,
+        access);
   }
 
   public ClusterRecord begin(ChangeType type, String target, Instant now, String reason) {
@@ -158,7 +160,8 @@ public record ClusterRecord(
         id,
         origin,
         lastSeen,
-        hibernation);
+        hibernation,
+        access);
   }
 
   public ClusterRecord allocate(int serial) {
@@ -172,7 +175,8 @@ public record ClusterRecord(
         lastChangeId,
         origin,
         lastSeen,
-        hibernation);
+        hibernation,
+        access);
   }
 
   public ClusterRecord replaced(Replacement replacement) {
@@ -186,7 +190,8 @@ public record ClusterRecord(
         lastChangeId,
         origin,
         lastSeen,
-        hibernation);
+        hibernation,
+        access);
   }
 
   /// The record after a move was given up. The next attempt waits.
@@ -201,7 +206,8 @@ public record ClusterRecord(
         lastChangeId,
         origin,
         lastSeen,
-        hibernation);
+        hibernation,
+        access);
   }
 
   public ClusterRecord finished() {
@@ -215,7 +221,8 @@ public record ClusterRecord(
         lastChangeId,
         origin,
         lastSeen,
-        hibernation);
+        hibernation,
+        access);
   }
 
   public ClusterRecord seeing(LastSeen seen) {
@@ -229,7 +236,8 @@ public record ClusterRecord(
         lastChangeId,
         origin,
         seen,
-        hibernation);
+        hibernation,
+        access);
   }
 
   public ClusterRecord hibernating(@Nullable Hibernation next) {
@@ -243,7 +251,28 @@ public record ClusterRecord(
         lastChangeId,
         origin,
         lastSeen,
+        next,
+        access);
+  }
+
+  public ClusterRecord keeping(AccessRecord next) {
+    return new ClusterRecord(
+        bootstrapped,
+        clusterId,
+        lastSerial,
+        change,
+        lastReplacement,
+        lastFailedMove,
+        lastChangeId,
+        origin,
+        lastSeen,
+        hibernation,
         next);
+  }
+
+  /// The record with this access, unless it has one.
+  public ClusterRecord keepingAtFirst(AccessRecord first) {
+    return access == null ? keeping(first) : this;
   }
 
   public ClusterRecord restoring(RestoreRecord restore) {
@@ -281,6 +310,7 @@ public record ClusterRecord(
         lastChangeId,
         next,
         lastSeen,
-        hibernation);
+        hibernation,
+        access);
   }
 }

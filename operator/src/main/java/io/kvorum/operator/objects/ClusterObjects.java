@@ -162,6 +162,7 @@ public final class ClusterObjects {
         .withMetadata(
             metadata(settings, member)
                 .addToAnnotations(Labels.PEER_SCHEME, peerScheme.text())
+                .addToAnnotations(Labels.CLIENT_TLS, KeptAccess.annotation(settings))
                 .addToAnnotations(Labels.NAMESPACE, settings.naming().namespace())
                 .addToAnnotations(Labels.SIZE, Long.toString(ClusterSettings.bytes(size)))
                 .addToAnnotations(

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.kvorum.crds.Access;
 import io.kvorum.crds.BootstrapSpec;
 import io.kvorum.crds.ConfigSpec;
 import io.kvorum.crds.DataPolicy;
@@ -20,6 +21,7 @@ import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterSpec;
 import io.kvorum.crds.TlsSpec;
 import io.kvorum.node.net.time.GoDuration;
+import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.MaintenanceWindow;
 import io.kvorum.operator.model.Naming;
@@ -43,7 +45,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// A cluster's spec, and what else decides how its objects look.
+/// A cluster's spec, completed with what the cluster keeps, and what else decides how its objects
+/// look.
 public final class ClusterSettings {
   private static final KubernetesSerialization JSON = new KubernetesSerialization();
 
@@ -64,6 +67,7 @@ public final class ClusterSettings {
   private final Naming naming;
   private final String uid;
   private final StoreClusterSpec spec;
+  private final AccessSettings access;
   private final PodPolicy policy;
   private final String trust;
 
@@ -80,6 +84,7 @@ public final class ClusterSettings {
       Naming naming,
       String uid,
       StoreClusterSpec spec,
+      AccessSettings access,
       PodPolicy policy,
       String trust,
       long reachedBytes) {
@@ -87,19 +92,32 @@ public final class ClusterSettings {
     this.naming = naming;
     this.uid = uid;
     this.spec = spec;
+    this.access = access;
     this.policy = policy;
     this.trust = trust;
   }
 
-  /// The settings with all defaults. `cluster` may have no spec.
+  /// The settings as far as the StoreCluster itself tells them, with its status. It may have no
+  /// spec.
   public static ClusterSettings of(StoreCluster cluster, PodPolicy policy) {
-    var metadata = cluster.getMetadata();
+    return of(cluster, policy, KeptAccess.of(cluster, ClusterRecord.NONE, List.of(), List.of()));
+  }
 
+  /// The settings with all defaults, and with `kept` where the spec is silent.
+  public static ClusterSettings of(StoreCluster cluster, PodPolicy policy, Access kept) {
+    var metadata = cluster.getMetadata();
+    StoreClusterSpec stated =
+        Defaults.apply(
+            Objects.requireNonNullElse(cluster.getSpec(), Map.of()), StoreClusterSpec.class);
+    var access = new AccessSettings(new Access(stated.tls().client(), stated.auth()), kept);
+    Access effective = access.effective();
+    ObjectNode spec = JSON.convertValue(stated, ObjectNode.class).putPOJO("auth", effective.auth());
+    spec.withObjectProperty("tls").putPOJO(Plane.CLIENT.text(), effective.clientTLS());
     return new ClusterSettings(
         new Naming(metadata.getName(), metadata.getNamespace()),
         Objects.requireNonNullElse(metadata.getUid(), ""),
-        Defaults.apply(
-            Objects.requireNonNullElse(cluster.getSpec(), Map.of()), StoreClusterSpec.class),
+        Defaults.apply(spec, StoreClusterSpec.class),
+        access,
         policy,
         "",
         0);
@@ -110,7 +128,7 @@ public final class ClusterSettings {
     String hash = authorities.isEmpty() ? "" : ContentHash.hash(authorities);
     return hash.equals(trust)
         ? this
-        : new ClusterSettings(naming, uid, spec, policy, hash, reachedBytes);
+        : new ClusterSettings(naming, uid, spec, access, policy, hash, reachedBytes);
   }
 
   /// The settings with the size of the smallest volume that a member has. The default quota rises
@@ -119,7 +137,7 @@ public final class ClusterSettings {
     long reached = Math.min(volumeBytes, bytes(spec.storage().size()));
     return reached == volumeBytes()
         ? this
-        : new ClusterSettings(naming, uid, spec, policy, trust, reached);
+        : new ClusterSettings(naming, uid, spec, access, policy, trust, reached);
   }
 
   /// The settings from which the step's Pod is built.
@@ -155,6 +173,7 @@ public final class ClusterSettings {
         naming,
         uid,
         Defaults.apply(earlier, StoreClusterSpec.class),
+        access,
         policy.withoutLimits(),
         pod.trust(),
         pod.spec().path(VOLUME_BYTES).asLong(reachedBytes));
@@ -199,6 +218,10 @@ public final class ClusterSettings {
 
   public StoreClusterSpec spec() {
     return spec;
+  }
+
+  public AccessSettings access() {
+    return access;
   }
 
   public PodPolicy policy() {

@@ -40,6 +40,9 @@ public final class Labels {
   /// has switched to https, but never the reverse.
   public static final String PEER_SCHEME = "kvorum.io/peer-scheme";
 
+  /// On a volume claim: the client TLS that its cluster keeps, as JSON. See [KeptAccess].
+  public static final String CLIENT_TLS = "kvorum.io/client-tls";
+
   /// On a volume claim: the namespace in which it was made. Its data names the members there.
   public static final String NAMESPACE = "kvorum.io/namespace";
 
@@ -150,7 +153,9 @@ public final class Labels {
     }
   }
 
-  /// The object's metadata with the cluster's `inheritedMetadata`. A Pod's template goes first.
+  /// The object's metadata with the cluster's `inheritedMetadata`. A Pod's template goes first. A
+  /// claim also gets the cluster's client TLS, but not while it is adopted: it has yet to tell its
+  /// own.
   public static ObjectMeta inherit(ClusterSettings settings, HasMetadata object) {
     MetadataSpec own =
         MetadataSpec.NONE.and(object instanceof Pod ? settings.podTemplate().metadata() : null);
@@ -158,7 +163,11 @@ public final class Labels {
     var annotations = new TreeMap<>(settings.inheritedMetadata().allAnnotations());
     labels.keySet().removeAll(own.allLabels().keySet());
     annotations.keySet().removeAll(own.allAnnotations().keySet());
-    return inherit(object.getMetadata(), new MetadataSpec(labels, annotations));
+    ObjectMeta metadata = inherit(object.getMetadata(), new MetadataSpec(labels, annotations));
+    if (object instanceof PersistentVolumeClaim && areOf(settings, metadata.getLabels())) {
+      metadata.getAnnotations().put(CLIENT_TLS, KeptAccess.annotation(settings));
+    }
+    return metadata;
   }
 
   /// Whether the object has exactly the metadata that it should inherit.

@@ -14,6 +14,7 @@ import io.kvorum.operator.model.Step;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,7 @@ public final class MemberArguments {
   private static final String LISTEN_TO_ADMIN =
       "--listen-admin-urls=https://0.0.0.0:" + Naming.ADMIN_PORT;
   private static final String CLIENT_CERT_AUTH = "--client-cert-auth=true";
+  private static final String CLIENT_CERT_OPTIONAL = "--client-cert-optional=true";
   private static final String AWAIT_AUTH = "--await-auth=true";
   private static final String WARM_UP = "ETCD_WARM_UP";
   private static final String QUOTA = "--quota-backend-bytes=";
@@ -160,7 +162,7 @@ public final class MemberArguments {
         flags.add("--trusted-ca-file=" + at + PodTemplate.CLIENT_CA);
         flags.add(CLIENT_CERT_AUTH);
         if (!settings.requiresClientCertificates()) {
-          flags.add("--client-cert-optional=true");
+          flags.add(CLIENT_CERT_OPTIONAL);
         }
       }
     }
@@ -252,6 +254,18 @@ public final class MemberArguments {
 
   public static boolean asksClientsForCertificates(Pod pod) {
     return has(pod, CLIENT_CERT_AUTH);
+  }
+
+  /// What the Pod asks of clients; empty if it serves them in plaintext.
+  static Optional<TlsSpec.ClientAuth> clientTls(Pod pod) {
+    if (!Scheme.HTTPS.text().equals(pod.getMetadata().getAnnotations().get(Labels.CLIENT_SCHEME))) {
+      return Optional.empty();
+    }
+    if (!asksClientsForCertificates(pod)) {
+      return Optional.of(TlsSpec.ClientAuth.NONE);
+    }
+    return Optional.of(
+        has(pod, CLIENT_CERT_OPTIONAL) ? TlsSpec.ClientAuth.OPTIONAL : TlsSpec.ClientAuth.REQUIRED);
   }
 
   /// Whether the Pod rejects clients until authentication has been enabled or disabled once.

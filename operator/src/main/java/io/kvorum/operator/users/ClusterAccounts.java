@@ -236,7 +236,7 @@ public final class ClusterAccounts {
             .toList();
     if (ConditionList.holds(status.conditions(), ConditionType.READY)
         && Objects.equals(status.observedGeneration(), cluster.getMetadata().getGeneration())) {
-      applied = cluster.getSpec().auth();
+      applied = status.access() == null ? cluster.getSpec().auth() : status.access().auth();
       clusterId = status.clusterID();
     }
   }
@@ -252,6 +252,11 @@ public final class ClusterAccounts {
     return Objects.equals(auth, applied) && (auth != null || finding != null)
         ? finding
         : AuthRules.CONFIGURING;
+  }
+
+  /// Whether authentication was enabled when the store was last read; empty if it has not been.
+  public Optional<Boolean> isAuthEnabled() {
+    return session().map(each -> each.last().get()).map(seen -> seen.store().enabled());
   }
 
   /// The last result of [AuthRules#warnings] for this store.

@@ -135,6 +135,9 @@ final class InMemoryApi implements CheckedHttpClient.Check, ClusterCaches {
   }
 
   private Answer update(String key, ObjectNode there, HttpRequest request, boolean isStatus) {
+    if (request.bodyString().startsWith("[")) {
+      return patchMetadata(key, there, JSON.unmarshal(request.bodyString(), JsonNode.class));
+    }
     ObjectNode sent = body(request);
     JsonNode expected = sent.at("/metadata/resourceVersion");
     if (!expected.isMissingNode() && !expected.equals(there.at("/metadata/resourceVersion"))) {
@@ -148,6 +151,18 @@ final class InMemoryApi implements CheckedHttpClient.Check, ClusterCaches {
     }
     sent.withObjectProperty("metadata").set("uid", there.at("/metadata/uid"));
     return store(key, sent);
+  }
+
+  /// The operator's JSON patches only set whole fields of the metadata.
+  private Answer patchMetadata(String key, ObjectNode there, JsonNode operations) {
+    ObjectNode patched = there.deepCopy();
+    for (JsonNode each : operations) {
+      String field = each.path("path").asText().substring("/metadata/".length());
+      patched.withObjectProperty("metadata").set(field, each.get("value"));
+    }
+    return patched.at("/metadata/resourceVersion").equals(there.at("/metadata/resourceVersion"))
+        ? store(key, patched)
+        : Answer.failure(409, key + " has been modified");
   }
 
   private static ObjectNode merge(ObjectNode object, JsonNode patch) {
@@ -182,6 +197,11 @@ final class InMemoryApi implements CheckedHttpClient.Check, ClusterCaches {
     String key = HasMetadata.getPlural(type) + "/" + name;
     ObjectNode there = Objects.requireNonNull(objects.get(key));
     store(key, merge(there.deepCopy(), JSON.unmarshal("---\n" + yaml, ObjectNode.class)));
+  }
+
+  void deleteAll(Class<? extends HasMetadata> type) {
+    String plural = HasMetadata.getPlural(type);
+    objects.subMap(plural + "/", plural + "0").clear();
   }
 
   private Stream<ObjectNode> all(String plural) {

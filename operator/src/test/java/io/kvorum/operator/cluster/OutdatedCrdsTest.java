@@ -34,7 +34,7 @@ final class OutdatedCrdsTest {
   void form() {
     loops.api.create(
         StoreCluster.class,
-        "metadata: {name: demo}\nspec: {replicas: 2, tls: {peer: {source: None}}}");
+        "metadata: {name: demo}\nspec: {replicas: 2, tls: {peer: {source: None}, client: {source: None}}}");
     loops.awaitReady(CLUSTER);
   }
 

@@ -384,7 +384,8 @@ final class PlanScript {
             Optional.ofNullable(cluster.get("canary")).map(List::of).orElse(List.of()),
             Map.of(),
             number(cluster, "lastRevision", 0)),
-        hibernation());
+        hibernation(),
+        null);
   }
 
   private ClusterRecord.@Nullable Replacement replacement(String key) {

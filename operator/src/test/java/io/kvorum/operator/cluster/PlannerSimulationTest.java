@@ -429,7 +429,8 @@ final class PlannerSimulationTest {
             0,
             l.origin(),
             l.lastSeen(),
-            l.hibernation());
+            l.hibernation(),
+            l.access());
     var noIds = new ArrayList<ObservedMember>();
     for (ObservedMember m : o.members()) {
       noIds.add(
@@ -510,7 +511,8 @@ final class PlannerSimulationTest {
             l.lastChangeId(),
             l.origin(),
             l.lastSeen(),
-            l.hibernation());
+            l.hibernation(),
+            l.access());
     return sound(desired, with(o, o.members(), low, o.membership()));
   }
 

@@ -44,7 +44,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// The [RealLoops] on a platform that is late, rejects requests, or is away.
 @Tag("slow")
 final class RealLoopsTest {
-  private static final String WITHOUT_TLS = "tls: {peer: {source: None}}";
+  private static final String WITHOUT_TLS = "tls: {peer: {source: None}, client: {source: None}}";
   private static final String DESTINATION =
       "clusterRef: {name: demo}, destination: {s3: {bucket: b}}";
   private static final String NEW_POD = "podTemplate: {metadata: {labels: {team: a}}}";

@@ -26,6 +26,8 @@ import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.model.RestoreRecord;
 import io.kvorum.operator.objects.ClusterObjects;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.testkit.Golden;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -92,7 +94,10 @@ final class StoreStatesTest {
                 List.of("demo-3"),
                 Map.of("demo-1", TlsSpec.ClientAuth.REQUIRED),
                 8),
-            new ClusterRecord.Hibernation(TIME, 8L, true)));
+            new ClusterRecord.Hibernation(TIME, 8L, true),
+            ClusterSettings.of(Demo.stating("auth: {}"), PodPolicy.DEFAULT)
+                .access()
+                .firstRecord()));
   }
 
   @Test

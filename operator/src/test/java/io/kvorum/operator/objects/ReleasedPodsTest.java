@@ -50,8 +50,10 @@ final class ReleasedPodsTest {
     for (Path sample : samples()) {
       ObjectNode cluster = withDefaults(yaml(sample));
       ObjectNode each = kept.addObject();
+      ClusterSettings settings = settings(cluster);
+      cluster.putObject("status").set("access", JSON.valueToTree(settings.access().effective()));
       each.set("cluster", cluster);
-      each.set("pod", JSON.valueToTree(pod(settings(cluster))));
+      each.set("pod", JSON.valueToTree(pod(settings)));
     }
     Files.writeString(next.resolve(PODS), kept.toPrettyString() + "\n");
 
@@ -91,7 +93,9 @@ final class ReleasedPodsTest {
     JsonNode kept = JSON.readTree(release.resolve(PODS).toFile());
     assertThat(kept).isNotEmpty();
     for (JsonNode each : kept) {
-      ClusterSettings settings = settings(withDefaults((ObjectNode) each.path("cluster")));
+      ObjectNode cluster = withDefaults((ObjectNode) each.path("cluster"));
+      cluster.withObjectProperty("status").put("clusterID", "c1");
+      ClusterSettings settings = settings(cluster);
       Pod pod = JSON.treeToValue(each.path("pod"), Pod.class);
       assertThat(PodRevision.identity(settings, pod))
           .as(

@@ -154,7 +154,9 @@ public final class SpecWarnings {
   }
 
   private void checkProtection() {
-    if (settings.wantsAuth() && !settings.encrypts(Plane.CLIENT)) {
+    found.addAll(AccessWarnings.of(settings.access()));
+    if (settings.wantsAuth()
+        && settings.access().stated().clientTLS().source() == TlsSpec.Source.NONE) {
       warn(
           Reason.UNPROTECTED,
           "authentication is on, but clients send their passwords unencrypted; set spec.tls.client.source, such as to Operator");

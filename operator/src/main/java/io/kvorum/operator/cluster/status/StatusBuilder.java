@@ -69,6 +69,7 @@ public final class StatusBuilder {
           Reason.AUDIT_LOG_ENDS,
           Reason.AWAITING_APPLICATIONS,
           Reason.UNARCHIVED_REVISIONS,
+          Reason.UNDECLARED_ACCESS,
           Reason.UNDECLARED_AUTH,
           Reason.UNDECLARED_USERS,
           Reason.MEMORY_LOWERED,
@@ -180,7 +181,8 @@ public final class StatusBuilder {
             : new StoreClusterStatus.Replacement(
                 replaced.member(), seconds(replaced.at()), replaced.reason()),
         record.origin().latestData().orElse(null),
-        StandbyHealthRules.status(observed.standby().seen(), observed.now()));
+        StandbyHealthRules.status(observed.standby().seen(), observed.now()),
+        cluster.settings().access().effective());
   }
 
   private StoreClusterStatus.@Nullable Change change() {
