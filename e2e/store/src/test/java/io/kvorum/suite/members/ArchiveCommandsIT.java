@@ -192,6 +192,37 @@ final class ArchiveCommandsIT {
     }
   }
 
+  @Test
+  void etcdOnAnOldVolume_losesNoBackup_butOneThatRunsOnDoes() throws Exception {
+    String uri = directory.resolve("archive").toString();
+    try (var etcd = new MemberCluster(Product.ETCD, dir("store"), 1).start()) {
+      commonFlags.addAll(List.of("--endpoints=" + etcd.endpoints(), "--keep-last=1"));
+      Path data = etcd.member(0).dataDirectory();
+      Path old = directory.resolve("old");
+      etcd.succeed("put", "key", "0");
+      etcd.member(0).close();
+      copy(data, old);
+      etcd.start().succeed("put", "only copy", "1");
+      Path later = file(succeed("backup", uri));
+
+      etcd.member(0).close();
+      Files.move(data, directory.resolve("new"));
+      Files.move(old, data);
+      etcd.start().succeed("put", "key", "1");
+      // etcd tells its uptime in seconds, so the first backups after a start may all be spared.
+      var saved = new ArrayList<Path>();
+      for (int revision = 5; saved.stream().allMatch(Files::exists); revision += 2) {
+        assertThat(saved).as("the backups that are kept").hasSizeLessThan(30);
+        etcd.succeed("put", "key", "2");
+        etcd.succeed("put", "key", "3");
+        etcd.succeed("compact", "--physical", Integer.toString(revision));
+        saved.add(file(succeed("backup", uri)));
+      }
+
+      assertThat(later).exists();
+    }
+  }
+
   private static void copy(Path from, Path to) throws IOException {
     try (Stream<Path> paths = Files.walk(from)) {
       for (Path path : paths.toList()) {

@@ -13,6 +13,8 @@ import io.kvorum.node.proto.archive.ClockSample;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,6 +62,7 @@ final class ModelStore implements LiveStore {
 
   private final InstantSource clock;
   private final List<EpochHistory.Start> epochs = new ArrayList<>();
+  private Instant started = Instant.EPOCH;
   private boolean hashesSnapshots;
   private Map<Long, KvHash> snapshotHashes = Map.of();
 
@@ -89,6 +92,7 @@ final class ModelStore implements LiveStore {
 
   /// A new leader begins, as after each restart.
   void elect() {
+    started = clock.instant();
     epochs.add(new EpochHistory.Start(EPOCH_IDS.incrementAndGet(), appliedIndex() + 1));
   }
 
@@ -150,6 +154,11 @@ final class ModelStore implements LiveStore {
   public EpochHistory epochs() {
     atCall.run();
     return isEtcd ? EpochHistory.NONE : new EpochHistory(List.copyOf(epochs), appliedIndex());
+  }
+
+  @Override
+  public Optional<Duration> uptime() {
+    return Optional.of(Duration.between(started, clock.instant())).filter(_ -> isEtcd);
   }
 
   @Override

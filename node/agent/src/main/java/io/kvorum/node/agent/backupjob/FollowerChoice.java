@@ -42,6 +42,7 @@ final class FollowerChoice {
   private static final Metadata.Key<String> FEATURE_LEVEL =
       Metadata.Key.of("kvorum-feature-level", Metadata.ASCII_STRING_MARSHALLER);
 
+  private final ClientConfig.Tls tls;
   private final Duration timeout;
   private final List<ArchiveException> failures = new ArrayList<>();
 
@@ -55,8 +56,9 @@ final class FollowerChoice {
     }
   }
 
-  private FollowerChoice(Duration timeout) {
-    this.timeout = timeout;
+  private FollowerChoice(ClientConfig settings) {
+    tls = settings.tls();
+    timeout = settings.commandTimeout();
   }
 
   /// Connects to the cluster. The caller closes the member.
@@ -76,8 +78,7 @@ final class FollowerChoice {
     }
     List<Client> members = new ArrayList<>(client.each());
     try {
-      RemoteMember chosen =
-          new FollowerChoice(settings.commandTimeout()).among(members, expected, run::progress);
+      RemoteMember chosen = new FollowerChoice(settings).among(members, expected, run::progress);
       members.remove(chosen.client());
       return chosen;
     } finally {
@@ -115,6 +116,7 @@ final class FollowerChoice {
             new RemoteMember(
                 candidate.client(),
                 origin(candidate),
+                tls,
                 timeout,
                 progress,
                 new SnapshotHash(candidate.client()));

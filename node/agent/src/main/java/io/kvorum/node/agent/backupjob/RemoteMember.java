@@ -48,6 +48,7 @@ import java.util.function.Predicate;
 record RemoteMember(
     Client client,
     BackupManifest.Origin origin,
+    ClientConfig.Tls tls,
     Duration timeout,
     Consumer<String> progress,
     SnapshotHash snapshotHash)
@@ -91,6 +92,11 @@ record RemoteMember(
       }
       return EpochHistory.NONE;
     }
+  }
+
+  @Override
+  public Optional<Duration> uptime() {
+    return EtcdUptime.of(client.endpoint(), tls, timeout);
   }
 
   V2Keys unsavedV2Keys(ClientConfig.Tls tls) {

@@ -117,16 +117,21 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, Ep
     Optional<BackupManifest> newest = lastSaved();
     FullFile full = FullFile.read(file, newest);
     long revision = full.contents().revision();
+    Lineage.Relation relation =
+        newest
+            .map(each -> relation(each, full, file))
+            .orElse(
+                !isByHand() && catalog.lastUpload().isPresent()
+                    ? Lineage.Relation.FORKED
+                    : Lineage.Relation.UNKNOWN);
     // A broken chain holds writes too, and names tell of them without a manifest.
-    if (revision < catalog.timeline().revision()
-        || newest
-            .map(each -> epochs.compare(each, isByHand(), full::lineage) == Lineage.Relation.FORKED)
-            .orElse(!isByHand() && catalog.lastUpload().isPresent())) {
+    if (revision < catalog.timeline().revision() || relation == Lineage.Relation.FORKED) {
       WorkDirectory.remove(file);
       throw new Forked();
     }
+    // Without proof a new chain begins, because retention spares the end of the old one.
     OptionalLong chain =
-        head instanceof ChainHead.Sound sound
+        head instanceof ChainHead.Sound sound && relation == Lineage.Relation.MATCHES
             ? OptionalLong.of(sound.newest().backup().chain())
             : OptionalLong.empty();
     BackupManifest made =
@@ -134,6 +139,13 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, Ep
             new BackupDraft(
                 file, chain, now(revision), full.contents(), origin(), labels, null, null));
     return new Saved(made, true, revision, gap, List.of());
+  }
+
+  private Lineage.Relation relation(BackupManifest last, FullFile full, Path snapshot) {
+    Lineage.Relation relation = epochs.compare(last, isByHand(), full::lineage);
+    return relation == Lineage.Relation.UNKNOWN
+        ? new UnprovenStep(archiver, catalog, last.backup()).relation(snapshot)
+        : relation;
   }
 
   /// Places a first hold, since a compaction during a long upload would leave nothing to continue

@@ -5,6 +5,7 @@ import io.kvorum.node.backup.catalog.ClusterDirectory;
 import io.kvorum.node.proto.archive.ChangesRequest;
 import io.kvorum.node.proto.archive.ChangesResponse;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -33,6 +34,9 @@ public interface LiveStore {
   long revision();
 
   EpochHistory epochs();
+
+  /// For how long a member of etcd has been running, at least. Empty if it does not tell.
+  Optional<Duration> uptime();
 
   /// Saves a snapshot, and checks the hash at its end.
   void saveSnapshot(Path file);

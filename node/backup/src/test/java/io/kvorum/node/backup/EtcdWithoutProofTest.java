@@ -1,0 +1,114 @@
+package io.kvorum.node.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.node.backup.ArchiveFixture.Run;
+import io.kvorum.node.backup.catalog.ArchiveWriter;
+import io.kvorum.node.backup.catalog.BackupManifest;
+import io.kvorum.node.backup.catalog.BackupName;
+import io.kvorum.node.backup.retention.RetentionPolicy;
+import io.kvorum.node.backup.save.BackupOutcome;
+import io.kvorum.node.backup.save.BackupRequest;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/// Backups of an etcd that has compacted the changes with which its last backup ends.
+final class EtcdWithoutProofTest {
+  private static final RetentionPolicy LAST_ONE = new RetentionPolicy(1, Duration.ZERO, 0, 0, 0, 0);
+
+  @TempDir private Path directory;
+  private ArchiveFixture fixture;
+  private ModelStore etcd;
+  private String writer = "";
+  private int serial;
+
+  @BeforeEach
+  void startEtcd() {
+    fixture = new ArchiveFixture(directory);
+    etcd = fixture.store;
+    etcd.isEtcd = true;
+    put("old", 1);
+  }
+
+  @ParameterizedTest(name = "{0}, writer: \"{1}\"")
+  @CsvSource({"FULL,''", "FULL,uid", "DELTA,''", "VERIFY,uid"})
+  void oldVolume_thatLeavesNoTrace_displacesNoLaterWrite(Run run, String uid) {
+    writer = uid;
+    put("only copy", 1);
+    BackupName later = save(Run.FULL).backup().backup();
+
+    etcd.forkAt(2);
+    for (int hour = 0; hour < 12; hour++) {
+      put("heartbeat", 3);
+      save(run);
+    }
+
+    assertThat(fixture.catalog().backups()).contains(later).hasSize(3);
+  }
+
+  /// The heartbeats push the lost write out of the manifest's marks.
+  @ParameterizedTest(name = "lost: {0}, made instead: {1}, writer: \"{2}\"")
+  @CsvSource({"old,heartbeat,''", "old,heartbeat,uid", "new,other,''"})
+  void oldVolume_withAKeyThatTheBackupContradicts_isAFork(String lost, String made, String uid) {
+    writer = uid;
+    put(lost, 1);
+    put("heartbeat", 20);
+    save(Run.FULL);
+
+    etcd.forkAt(2);
+    put(made, 1);
+    put("heartbeat", 25);
+
+    assertThat(save(Run.FULL).fork()).contains("the newest may be c1-1");
+  }
+
+  @ParameterizedTest
+  @EnumSource(Run.class)
+  void etcdThatKeepsRunning_keepsWhatThePolicySays(Run run) {
+    for (int hour = 0; hour < 4; hour++) {
+      put("heartbeat", 3);
+      save(run);
+    }
+
+    assertThat(fixture.catalog().backups()).hasSize(1);
+  }
+
+  @Test
+  void restart_raisesNoAlarm_andItsSparedBackupGoesAfterAWeek() {
+    put("deleted", 1);
+    put("heartbeat", 3);
+    save(Run.FULL);
+    etcd.elect();
+    etcd.write(List.of("deleted"), "", 0);
+
+    for (int day = 0; day < 12; day++) {
+      fixture.now = fixture.now.plus(Duration.ofDays(1));
+      put("heartbeat", 3);
+      BackupOutcome outcome = save(Run.FULL);
+      assertThat(outcome.fork() + outcome.gap()).isEmpty();
+      assertThat(outcome.warnings()).isEmpty();
+    }
+
+    assertThat(fixture.catalog().backups()).hasSize(1);
+  }
+
+  private void put(String key, int times) {
+    IntStream.range(0, times).forEach(_ -> etcd.write(List.of(key), "v" + serial++, 0));
+  }
+
+  private BackupOutcome save(Run run) {
+    fixture.now = fixture.now.plus(Duration.ofHours(1));
+    etcd.compactRevision = etcd.revision();
+    var labels = new BackupManifest.Labels("", "");
+    return fixture.run(
+        run, new BackupRequest(labels, new ArchiveWriter(writer), false, 0, 1_000, LAST_ONE));
+  }
+}
