@@ -99,6 +99,16 @@ spec:
                       cluster. They need the engine Kvorum and peer TLS.
                     items:
                       properties:
+                        existingKeys:
+                          description: 'What to do if the namespace would get keys
+                            with its prefix that it has not written, such as those
+                            of a removed tenant. With Reject the entry is invalid
+                            then. Adopt lets its users read and change them. Default:
+                            Reject.'
+                          enum:
+                          - Reject
+                          - Adopt
+                          type: string
                         namespace:
                           description: Name of the namespace.
                           maxLength: 63
@@ -1864,6 +1874,16 @@ spec:
                           this cluster. They need the engine Kvorum and peer TLS.
                         items:
                           properties:
+                            existingKeys:
+                              description: 'What to do if the namespace would get
+                                keys with its prefix that it has not written, such
+                                as those of a removed tenant. With Reject the entry
+                                is invalid then. Adopt lets its users read and change
+                                them. Default: Reject.'
+                              enum:
+                              - Reject
+                              - Adopt
+                              type: string
                             namespace:
                               description: Name of the namespace.
                               maxLength: 63

@@ -43,5 +43,14 @@ public record AuthSpec(
           String prefix,
       @JsonPropertyDescription(
               "Its users' writes are rejected when the keys under the prefix take this much. Default: no limit.")
-          @Nullable Quantity quotaBytes) {}
+          @Nullable Quantity quotaBytes,
+      @JsonPropertyDescription(
+              "What to do if the namespace would get keys with its prefix that it has not written, such as those of a removed tenant. With Reject the entry is invalid then. Adopt lets its users read and change them. Default: Reject.")
+          @Nullable ExistingKeys existingKeys) {}
+
+  /// What to do with the keys that were in a prefix before its tenant.
+  public enum ExistingKeys implements ApiName {
+    REJECT,
+    ADOPT
+  }
 }

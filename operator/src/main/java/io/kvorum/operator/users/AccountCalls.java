@@ -13,10 +13,13 @@ import io.kvorum.node.proto.etcd.AuthUserDeleteRequest;
 import io.kvorum.node.proto.etcd.AuthUserGetRequest;
 import io.kvorum.node.proto.etcd.AuthUserListRequest;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;
+import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.tenancy.AccountsRequest;
 import io.kvorum.node.proto.tenancy.AccountsResponse;
 import io.kvorum.node.proto.tenancy.ListedUser;
 import io.kvorum.node.proto.tenancy.TenancyGrpc;
+import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.store.MemberEndpoint;
 import io.kvorum.operator.store.StoreException;
@@ -54,7 +57,7 @@ final class AccountCalls {
   /// The password that each user was last seen to have. It saves logins, which are costly.
   private final Map<String, Password> passwords = new ConcurrentHashMap<>();
 
-  private record Read(StoredAccounts accounts, long writes, Instant at) {}
+  private record Read(StoredAccounts accounts, ClusterSettings settings, long writes, Instant at) {}
 
   private record Password(String text, long revision) {}
 
@@ -63,24 +66,33 @@ final class AccountCalls {
     this.stores = stores;
   }
 
-  StoredAccounts read(MemberEndpoint member, Instant now) {
+  StoredAccounts read(MemberEndpoint member, ClusterSettings settings, Instant now) {
     long before = writes.get();
     Read read = last;
     if (read == null
+        || !read.settings().equals(settings)
         || read.writes() != before
         || Duration.between(read.at(), now).abs().compareTo(CACHE_TTL) >= 0) {
       read =
           new Read(
               StoredAccounts.of(
-                  stores.call(
-                      member,
-                      TenancyGrpc.getAccountsMethod(),
-                      AccountsRequest.getDefaultInstance())),
+                      stores.call(
+                          member,
+                          TenancyGrpc.getAccountsMethod(),
+                          AccountsRequest.getDefaultInstance()))
+                  .lookingUp(settings, range -> hasKeys(member, range)),
+              settings,
               before,
               now);
       last = read;
     }
     return read.accounts();
+  }
+
+  private boolean hasKeys(MemberEndpoint member, TenantKeys.Range range) {
+    var request =
+        RangeRequest.newBuilder().setKey(range.start()).setRangeEnd(range.end()).setCountOnly(true);
+    return stores.call(member, KVGrpc.getRangeMethod(), request.build()).getCount() > 0;
   }
 
   /// Reads the accounts of upstream etcd, which has no owners and needs a call for each user. Only

@@ -134,7 +134,7 @@ public final class AccountRules {
     var changes = new ArrayList<Change>();
     ListedRole role = store.roles().get(name);
     if (role == null) {
-      changes.add(new Change(AuthRoleAddRequest.newBuilder().setName(name).build()));
+      changes.add(addRole(name));
     }
     List<Permission> has = role == null ? List.of() : role.getPermissionsList();
     // New permissions go first, so that widening a prefix interrupts nobody.
@@ -262,6 +262,10 @@ public final class AccountRules {
 
   static Change deleteUser(String name) {
     return new Change(AuthUserDeleteRequest.newBuilder().setName(name).build());
+  }
+
+  static Change addRole(String name) {
+    return new Change(AuthRoleAddRequest.newBuilder().setName(name).build());
   }
 
   static Change deleteRole(String name) {

@@ -240,6 +240,10 @@ public final class AuthRules {
   private static List<AccountRules.Change> tenants(ObservedAccounts seen) {
     StoredAccounts store = seen.store();
     List<AccountRules.Change> changes = confine(seen);
+    // Only once a former tenant can write no more does the store tell which keys it has left.
+    if (!changes.isEmpty()) {
+      return changes;
+    }
     var roles = new TreeMap<String, TenantLimits>();
     seen.tenants()
         .byNamespace()
@@ -255,12 +259,14 @@ public final class AuthRules {
         continue;
       }
       if (!seen.tenants().foreign().contains(role)) {
+        TenantKeys.remember(seen, role).ifPresent(changes::add);
         changes.add(AccountRules.deleteRole(role));
       } else if (!store.role(role).getOwner().isEmpty()) {
         changes.add(AccountRules.setOwner(role, ""));
       }
     }
     roles.forEach((role, tenant) -> changes.addAll(AccountRules.limits(store, role, tenant)));
+    changes.addAll(TenantKeys.forget(seen));
     return changes;
   }
 

@@ -167,7 +167,9 @@ public final class ClusterAccounts {
 
     ObservedAccounts observe(Instant now) {
       StoredAccounts store =
-          cluster.settings().runsEtcd() ? calls.readEtcd(leader(), now) : calls.read(leader(), now);
+          cluster.settings().runsEtcd()
+              ? calls.readEtcd(leader(), now)
+              : calls.read(leader(), cluster.settings(), now);
       ObservedAccounts seen = last.get();
       if (seen == null || !seen.store().equals(store)) {
         seen = ObservedAccounts.of(cluster.settings(), store, cluster.awaitsAuth());

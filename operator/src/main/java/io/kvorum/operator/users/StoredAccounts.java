@@ -5,10 +5,12 @@ import io.kvorum.node.net.users.ManagedUsers;
 import io.kvorum.node.proto.tenancy.AccountsResponse;
 import io.kvorum.node.proto.tenancy.ListedRole;
 import io.kvorum.node.proto.tenancy.ListedUser;
+import io.kvorum.operator.objects.ClusterSettings;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -16,18 +18,34 @@ import java.util.stream.Stream;
 ///
 /// @param decided whether authentication was enabled or disabled since the store was created or
 ///   restored
+/// @param occupied those of [TenantKeys#toLookUp] that have keys
 public record StoredAccounts(
     boolean enabled,
     boolean decided,
     NavigableMap<String, ListedUser> users,
-    NavigableMap<String, ListedRole> roles) {
+    NavigableMap<String, ListedRole> roles,
+    Set<TenantKeys.Range> occupied) {
   public static StoredAccounts of(AccountsResponse response) {
     var stored =
         new StoredAccounts(
-            response.getEnabled(), response.getDecided(), new TreeMap<>(), new TreeMap<>());
+            response.getEnabled(),
+            response.getDecided(),
+            new TreeMap<>(),
+            new TreeMap<>(),
+            Set.of());
     response.getUsersList().forEach(user -> stored.users.put(user.getName(), user));
     response.getRolesList().forEach(role -> stored.roles.put(role.getName(), role));
     return stored;
+  }
+
+  /// The same accounts, with what the new tenants of these settings would find in their prefixes.
+  public StoredAccounts lookingUp(ClusterSettings settings, Predicate<TenantKeys.Range> hasKeys) {
+    return new StoredAccounts(
+        enabled,
+        decided,
+        users,
+        roles,
+        TenantKeys.toLookUp(settings, this).stream().filter(hasKeys).collect(Collectors.toSet()));
   }
 
   /// The user of this name, and those of its rotations.

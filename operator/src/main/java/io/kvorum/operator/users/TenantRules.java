@@ -42,7 +42,10 @@ public final class TenantRules {
     var valid = new ArrayList<AuthSpec.Tenant>();
     Finding fault = null;
     for (AuthSpec.Tenant entry : listed) {
-      Optional<String> why = wrongEntry(settings, listed, entry).or(() -> overlap(foreign, entry));
+      Optional<String> why =
+          wrongEntry(settings, listed, entry)
+              .or(() -> overlap(foreign, entry))
+              .or(() -> TenantKeys.objection(store, entry));
       if (why.isEmpty()) {
         valid.add(entry);
       } else if (fault == null) {
@@ -111,7 +114,7 @@ public final class TenantRules {
     return wrongNamespace(settings, listed, entry).or(() -> wrongLimits(settings, listed, entry));
   }
 
-  private static List<AuthSpec.Tenant> listed(ClusterSettings settings) {
+  static List<AuthSpec.Tenant> listed(ClusterSettings settings) {
     return Optional.ofNullable(settings.spec().auth()).map(AuthSpec::tenants).orElse(List.of());
   }
 

@@ -477,7 +477,7 @@ public final class UserRules {
   }
 
   /// The range of all keys with a prefix. No byte of UTF-8 is 0xFF, so the last one can be raised.
-  private static Permission ofPrefix(ByteString prefix) {
+  static Permission ofPrefix(ByteString prefix) {
     if (prefix.isEmpty()) {
       return Permission.newBuilder().setKey(ZERO).setRangeEnd(ZERO).build();
     }

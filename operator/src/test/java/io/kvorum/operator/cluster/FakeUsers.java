@@ -44,6 +44,7 @@ import io.kvorum.operator.users.AuthRules;
 import io.kvorum.operator.users.ObservedAccounts;
 import io.kvorum.operator.users.ObservedCredentials;
 import io.kvorum.operator.users.StoredAccounts;
+import io.kvorum.operator.users.TenantKeys;
 import io.kvorum.operator.users.UserRules;
 import java.time.Duration;
 import java.time.Instant;
@@ -67,10 +68,11 @@ import org.jspecify.annotations.Nullable;
 /// [UserRules]. The cache may be stale or empty, and the operator may crash after any call.
 ///
 /// Invariants: a declared user is not revoked; an invalid edit takes no permission; two tenants
-/// never share a key; no key is deleted; an unmanaged user changes only by its adoption; and access
-/// that the operator has revoked comes back with a restore only for an undeclared user that the
-/// status names. Members that start again admit nothing that was revoked while they were down, and
-/// need no operator if nothing has changed. Beside a member that serves, they cost no user.
+/// never share a key, nor does one get the keys that another has left; no key is deleted; an
+/// unmanaged user changes only by its adoption; and access that the operator has revoked comes back
+/// with a restore only for an undeclared user that the status names. Members that start again admit
+/// nothing that was revoked while they were down, and need no operator if nothing has changed.
+/// Beside a member that serves, they cost no user.
 public final class FakeUsers {
   /// Earlier behaviour, which the invariants must find.
   public enum Bug {
@@ -82,6 +84,7 @@ public final class FakeUsers {
     CACHE_IS_TRUSTED,
     IMPORT_KEEPS_OWNERS,
     JOB_KEEPS_ROTATIONS,
+    KEYS_ARE_NOT_LOOKED_UP,
     NEW_POD_IS_OPEN,
     EXISTING_POD_STAYS_OPEN,
     USERS_ARE_NOT_AWAITED,
@@ -97,7 +100,8 @@ public final class FakeUsers {
       boolean enabled,
       Map<String, ListedUser> users,
       Map<String, ListedRole> roles,
-      Map<String, String> passwords) {}
+      Map<String, String> passwords,
+      Map<String, String> keys) {}
 
   private record Saved(
       String username, @Nullable String password, Instant rotatedAt, List<Saved> previous) {}
@@ -136,6 +140,10 @@ public final class FakeUsers {
   private final NavigableMap<String, ListedUser> users = new TreeMap<>();
   private final NavigableMap<String, ListedRole> roles = new TreeMap<>();
   private final Map<String, String> passwords = new TreeMap<>();
+
+  /// Each key, with the namespace that wrote it.
+  private final NavigableMap<String, String> keys = new TreeMap<>();
+
   private boolean enabled;
   private boolean decided;
   private boolean podAwaitsAuth = true;
@@ -293,6 +301,26 @@ public final class FakeUsers {
     }
   }
 
+  /// Gives the tenants other prefixes, or removes one.
+  void editTenants(RandomGenerator random) {
+    apply(VALID.get(random.nextInt(VALID.size())));
+  }
+
+  /// A tenant's user writes at the start of one of its ranges.
+  void write(RandomGenerator random) {
+    String name = OBJECTS.get(1 + random.nextInt(OBJECTS.size() - 1));
+    if (servesClients() && users.containsKey(name)) {
+      for (Permission range : role("kvorum:user:" + name).getPermissionsList()) {
+        keys.put(range.getKey().toStringUtf8() + "key", name.substring(0, name.indexOf('/')));
+      }
+    }
+  }
+
+  /// Why an entry of `spec.auth.tenants` is not in force; null if all are.
+  @Nullable Finding faultOfTenants() {
+    return observe().tenants().fault();
+  }
+
   /// Calls off a crash that is still to come.
   void calmDown() {
     callsUntilCrash = -1;
@@ -448,7 +476,8 @@ public final class FakeUsers {
   // ---- backups and imports
 
   public Backup save() {
-    return new Backup(enabled, Map.copyOf(users), Map.copyOf(roles), Map.copyOf(passwords));
+    return new Backup(
+        enabled, Map.copyOf(users), Map.copyOf(roles), Map.copyOf(passwords), Map.copyOf(keys));
   }
 
   /// Restored members take over. A backup has no limits of tenants.
@@ -459,6 +488,8 @@ public final class FakeUsers {
     backup.roles().forEach((name, role) -> roles.put(name, role.toBuilder().clearTenant().build()));
     passwords.clear();
     passwords.putAll(backup.passwords());
+    keys.clear();
+    keys.putAll(backup.keys());
     enabled = backup.enabled();
     decided = enabled && bugs.contains(Bug.RESTORED_STORE_IS_OPEN);
     tenantsWereApplied = false;
@@ -475,7 +506,7 @@ public final class FakeUsers {
   /// Authentication was disabled in the backup, and in the spec when the Pod was created.
   void restoreIntoOpenPod(Backup backup) {
     podAwaitsAuth = false;
-    restore(new Backup(false, backup.users(), backup.roles(), backup.passwords()));
+    restore(new Backup(false, backup.users(), backup.roles(), backup.passwords(), backup.keys()));
   }
 
   /// The members have no admin port, so they serve at once what the restore's Job has left, and
@@ -498,7 +529,8 @@ public final class FakeUsers {
             backup.enabled(),
             Maps.filterKeys(backup.users(), stays::test),
             backup.roles(),
-            Maps.filterKeys(backup.passwords(), stays::test)));
+            Maps.filterKeys(backup.passwords(), stays::test),
+            backup.keys()));
     Set<String> expected = new HashSet<>(Set.of("root", IMPORTED, OF_UNLISTED));
     Stream.of("app", ROTATED, OF_TENANT)
         .filter(name -> hasForeignUsers && !hasOwner.test("kvorum:user:" + family(name)))
@@ -519,7 +551,8 @@ public final class FakeUsers {
                 "root",
                 ListedUser.newBuilder().setName("root").addRoles("root").build()),
             Map.of(role, ListedRole.newBuilder().setName(role).build()),
-            Map.of(IMPORTED, "source" + ++serial, "root", "source" + serial)));
+            Map.of(IMPORTED, "source" + ++serial, "root", "source" + serial),
+            Map.of()));
     decided = true;
     if (bugs.contains(Bug.IMPORT_KEEPS_OWNERS)) {
       call(SetOwnerRequest.newBuilder().setRole(role).setOwner("of the source").build());
@@ -701,12 +734,18 @@ public final class FakeUsers {
     var seen =
         ObservedAccounts.of(
             settings,
-            new StoredAccounts(enabled, decided, users, roles),
+            new StoredAccounts(enabled, decided, users, roles, Set.of())
+                .lookingUp(settings, this::hasKeys),
             AuthRules.awaitsAuth(settings, podAwaitsAuth, RESTORED));
     if (bugs.contains(Bug.INVALID_TENANT_IS_DROPPED) && seen.tenants().fault() != null) {
       seen.tenants().byNamespace().remove("a");
     }
     return seen;
+  }
+
+  private boolean hasKeys(TenantKeys.Range range) {
+    return !bugs.contains(Bug.KEYS_ARE_NOT_LOOKED_UP)
+        && !keys.subMap(range.start().toStringUtf8(), range.end().toStringUtf8()).isEmpty();
   }
 
   private void stepCluster(Instant now, Agreement.State state) {
@@ -1059,6 +1098,11 @@ public final class FakeUsers {
 
   private void checkIsolation(String role, Permission granted) {
     String tenant = role.substring(0, role.indexOf('/') + 1);
+    Maps.filterKeys(keys, key -> key.startsWith(granted.getKey().toStringUtf8()))
+        .forEach((key, writer) ->
+            assertThat(role)
+                .as("who gets the key %s of another tenant", key)
+                .contains(":" + writer + "/"));
     roles.forEach((name, other) -> {
       boolean isLeftOver = name.endsWith(OF_UNLISTED) && !hasUnlistedTenant();
       if (!isLeftOver && name.contains("/") && !name.startsWith(tenant)) {

@@ -29,6 +29,56 @@ final class UserSimulationTest {
   }
 
   @Test
+  void tenant_getsNoKeysOfAnother_andKeepsItsOwn() {
+    Seeds.forEach(100, random -> runTenants(random, null));
+  }
+
+  @Test
+  void plantedBug_isFoundByTenants() {
+    assertThatThrownBy(() ->
+            IntStream.range(0, 100)
+                .forEach(seed ->
+                    runTenants(new SplittableRandom(seed), FakeUsers.Bug.KEYS_ARE_NOT_LOOKED_UP)))
+        .hasMessageContaining("of another tenant");
+  }
+
+  /// Tenants write, and get other prefixes, under crashes and restores.
+  private static void runTenants(RandomGenerator random, FakeUsers.@Nullable Bug bug) {
+    var sim = new ClusterSimulation(1, false);
+    var users = new FakeUsers(sim);
+    if (bug != null) {
+      users.plant(bug);
+    }
+    var backups = new ArrayList<>(List.of(users.save()));
+    users.afterCall =
+        () -> {
+          if (random.nextInt(10) == 0) {
+            users.write(random);
+            backups.add(users.save());
+          }
+        };
+    for (int events = 0; events < 80; events++) {
+      switch (random.nextInt(10)) {
+        case 0 -> users.restore(backups.get(random.nextInt(backups.size())));
+        case 1 -> users.editTenants(random);
+        case 2, 3 -> users.write(random);
+        default -> users.disturb(random);
+      }
+      step(sim, users, random.nextInt(5));
+    }
+    users.calmDown();
+    users.editTenants(random);
+    step(sim, users, 60);
+    assertThat(users.servesClients()).as("clients are served").isTrue();
+    if (users.faultOfTenants() == null) {
+      users.write(random);
+      users.restore(users.save());
+      step(sim, users, 60);
+      assertThat(users.faultOfTenants()).as("the fault after a restore").isNull();
+    }
+  }
+
+  @Test
   void outage_revivesNoAccess_andNeedsNoOperatorIfNothingChanged() {
     Seeds.forEach(150, random -> runOutages(random, null));
   }

@@ -687,7 +687,11 @@ final class UserRulesTest {
         .startsWith("StoreUser first has the user app");
     assertThat(rejection(next("", user("own", "root", "")))).contains("reserved");
     assertThat(rejection(next("", user("own", "kvorum-member", "")))).contains("reserved");
-    assertThat(rejection(next("", user("own", "b", "credentials: {type: Certificate}"))))
+    assertThat(
+            rejection(
+                next(
+                    "tls: {client: {source: None}}",
+                    user("own", "b", "credentials: {type: Certificate}"))))
         .contains("asks for no client certificates");
   }
 
