@@ -17,6 +17,7 @@ import io.kvorum.operator.objects.ClusterSettings;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
@@ -62,7 +63,9 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
         "Secret %s has the credentials%s%s%s"
             .formatted(
                 user.secretName(),
-                seen.store().enabled() ? "" : "; the cluster does not ask for them yet",
+                seen.store().enabled()
+                    ? ""
+                    : "; nothing is enforced while the cluster has auth.enabled: false",
                 until == null
                     ? ""
                     : "; those of %s still work until %s"
@@ -78,7 +81,9 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
                 || ThreadLocalRandom.current().nextInt(users + 1) <= USAGE_UPDATES);
     long quota = role.getTenant().getQuotaBytes();
     write(
-        Objects.requireNonNullElse(report.finding(), new Finding(Reason.AS_EXPECTED, ready)),
+        Optional.ofNullable(report.finding())
+            .or(() -> unenforced(seen))
+            .orElse(new Finding(Reason.AS_EXPECTED, ready)),
         new StoreUserStatus(
             null,
             null,
@@ -90,6 +95,18 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
             updatesUsage ? Long.valueOf(role.getKeys()) : before().keys(),
             updatesUsage ? Long.valueOf(role.getBytes()) : before().bytes(),
             quota == 0 ? null : quota));
+  }
+
+  /// Why the user's permissions mean nothing. Only a spec may choose that, with `enabled: false`.
+  private static Optional<Finding> unenforced(ObservedAccounts seen) {
+    if (seen.store().enabled() || seen.settings().spec().auth() != null) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Finding(
+            Reason.INVALID_USER,
+            "nothing enforces the permissions, because StoreCluster %s has no spec.auth and lets every client do everything; add auth: {enabled: true} to it, or first auth: {enabled: false} while its clients have no credentials"
+                .formatted(seen.settings().naming().cluster())));
   }
 
   /// The status's caveat for an external CA, or an empty string. Its certificate for a deleted

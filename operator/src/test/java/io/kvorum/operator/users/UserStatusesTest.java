@@ -123,7 +123,7 @@ final class UserStatusesTest {
     Await.until(
         "the member answers",
         Duration.ofMinutes(2),
-        () -> session.calls().read(session.leader(), Instant.EPOCH).enabled());
+        () -> session.observe(Instant.EPOCH).store().enabled());
     setPassword("first");
     apply(0, "24h");
   }
@@ -555,7 +555,7 @@ final class UserStatusesTest {
 
   @Test
   void certificateOfAPredecessor_isReported_ifAnotherCaHasIssuedIt() {
-    assertThat(reported("tls: {client: {source: Secret, secretName: own}}"))
+    assertThat(reported("auth: {}, tls: {client: {source: Secret, secretName: own}}"))
         .contains("for app, that works too until it expires");
     assertThat(reported(Demo.CLIENT_TLS)).doesNotContain("certificate");
     assertThat(reported("")).doesNotContain("certificate");
@@ -564,6 +564,18 @@ final class UserStatusesTest {
   @Test
   void userWithoutPermissions_getsAWarning() {
     assertThat(pass().warnings()).map(Finding::reason).containsExactly(Reason.UNUSUAL_PERMISSIONS);
+  }
+
+  @Test
+  void permissionsThatNobodyEnforces_areReadyOnlyIfTheSpecSaysSo() {
+    assertThat(reported("")).contains("InvalidUser", "add auth: {enabled: true}");
+    assertThat(ConditionList.holds(app().get().getStatus().conditions(), ConditionType.READY))
+        .isFalse();
+    assertThat(app().get().getStatus().secretName()).isEqualTo("app-credentials");
+
+    assertThat(reported("auth: {enabled: false}")).contains("nothing is enforced");
+    assertThat(ConditionList.holds(app().get().getStatus().conditions(), ConditionType.READY))
+        .isTrue();
   }
 
   private String reported(String spec) {
