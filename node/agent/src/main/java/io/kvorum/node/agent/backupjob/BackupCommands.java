@@ -76,6 +76,8 @@ public final class BackupCommands {
           CatalogCommands.LIST,
           CatalogCommands.DELETE,
           CatalogCommands.RELEASE,
+          RestoreChecks.COMPARE,
+          RestoreChecks.UNWRITTEN,
           ArchiveRestore.RESTORE);
 
   /// One of the [Archiver]'s runs.

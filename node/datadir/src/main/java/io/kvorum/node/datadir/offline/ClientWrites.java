@@ -1,0 +1,52 @@
+package io.kvorum.node.datadir.offline;
+
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.etcdformat.BackupContents;
+import io.kvorum.node.etcdformat.V2Summary;
+import io.kvorum.node.net.users.ManagedUsers;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+
+/// Finds what clients have written to a store that began empty. What an operator writes there
+/// itself does not count.
+public final class ClientWrites {
+
+  private ClientWrites() {}
+
+  /// Names one thing that a client has written; empty if there is none.
+  ///
+  /// @param firstRevision the revision that the store began with
+  /// @param usersCount whether the users without an owner are a client's
+  public static Optional<String> find(
+      BackupContents store, long firstRevision, boolean usersCount) {
+    var hasKeys = new AtomicBoolean();
+    long skippedTo = store.forEachChange(_ -> hasKeys.set(true));
+    if (hasKeys.get() || Math.max(skippedTo, store.compaction().scheduled()) > firstRevision) {
+      return Optional.of("keys or their history");
+    }
+    if (V2Summary.of(store.v2()).isPresent()) {
+      return Optional.of("keys of API v2");
+    }
+    if (!store.leases().isEmpty()) {
+      return Optional.of("a lease");
+    }
+    return usersCount ? unmanagedUser(store.usersAndRoles()) : Optional.empty();
+  }
+
+  private static Optional<String> unmanagedUser(Accounts.Copy accounts) {
+    Set<String> owned =
+        accounts.roles().stream()
+            .filter(role -> !role.owner().isEmpty())
+            .map(role -> role.name())
+            .collect(Collectors.toSet());
+    return accounts.users().stream()
+        .map(user -> user.name())
+        .filter(name -> !owned.contains(ManagedUsers.ROLE + ManagedUsers.withoutRotation(name)))
+        // A restore's Job makes the built-in users before the operator can own them.
+        .filter(name -> !ManagedUsers.isReserved(name))
+        .findFirst()
+        .map(name -> "the user " + name);
+  }
+}
