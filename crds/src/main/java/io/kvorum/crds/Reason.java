@@ -24,6 +24,7 @@ public enum Reason implements ApiName {
   AWAITING_APPLICATIONS,
   RECOVERED,
   RESTORED,
+  STARTED_EMPTY,
   SHARED_NODE,
   QUORUM_IN_ONE_ZONE,
 

@@ -279,6 +279,7 @@ final class ClusterModel {
       case Step.AdoptMembers _,
           Step.OfStandby _,
           Step.CreateJob _,
+          Step.CreateCheck _,
           Step.DeleteJob _,
           Step.CreateFencedVolume _,
           Step.CreateFencedPod _,

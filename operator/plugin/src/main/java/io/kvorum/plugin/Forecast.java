@@ -114,6 +114,7 @@ public record Forecast(List<Entry> entries, End end, String why) {
   private static boolean takesOverData(Step step) {
     return step instanceof Step.AdoptMembers
         || step instanceof Step.CreateJob
+        || step instanceof Step.CreateCheck
         || step instanceof Step.DeleteJob
         || step instanceof Step.RetireVolume
         || (step instanceof Step.CreateStoreMember create

@@ -47,6 +47,8 @@ public record StatusView(
 
   private static final String NOTHING_TO_DO = "nothing to do";
   private static final String READ_WARNINGS = "read the warnings";
+  private static final String CHECK_START =
+      "it began empty; if you expected data, read the line below";
 
   /// Why a schedule may be unready although nothing is wrong with it.
   private static final Set<Reason> PASSING =
@@ -89,7 +91,7 @@ public record StatusView(
       StoreBackupScheduleStatus status = schedule.getStatus();
       if (status != null) {
         lines.addAll(lines(schedule, status.warnings()));
-        if (fails(status) && Set.of(NOTHING_TO_DO, READ_WARNINGS).contains(advice)) {
+        if (fails(status) && Set.of(NOTHING_TO_DO, READ_WARNINGS, CHECK_START).contains(advice)) {
           advice = "fix the backups of StoreBackupSchedule " + PluginClient.name(schedule);
         }
       }
@@ -253,7 +255,14 @@ public record StatusView(
   private static String nextWhileHealthy(StoreClusterStatus status) {
     return ConditionList.hasReason(status.conditions(), ConditionType.READY, Reason.UNDECLARED_AUTH)
         ? "add auth: {enabled: true} to the spec, so that you can log in; the line below says more"
-        : status.warnings() == null ? NOTHING_TO_DO : READ_WARNINGS;
+        : startedEmpty(status).isPresent()
+            ? CHECK_START
+            : status.warnings() == null ? NOTHING_TO_DO : READ_WARNINGS;
+  }
+
+  private static Optional<Finding> startedEmpty(StoreClusterStatus status) {
+    return ConditionList.finding(status.conditions(), ConditionType.READY)
+        .filter(found -> found.reason() == Reason.STARTED_EMPTY);
   }
 
   private static String nextWhileDegraded(StoreClusterStatus status) {
@@ -317,6 +326,7 @@ public record StatusView(
             ConditionList.ifTrue(all, ConditionType.STALLED)
                 .or(() -> ConditionList.ifTrue(all, ConditionType.DEGRADED))
                 .or(() -> ifFalse(all, ConditionType.READY).filter(_ -> work.isEmpty())),
+            startedEmpty(status),
             work,
             ifFalse(all, ConditionType.AVAILABLE)
                 .filter(_ -> status.health() == Health.UNAVAILABLE && !isRecovering(status))

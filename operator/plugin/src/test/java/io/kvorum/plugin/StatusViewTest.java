@@ -87,6 +87,18 @@ final class StatusViewTest {
             "IgnoredField: in StoreUser app, m");
   }
 
+  @Test
+  void clusterThatBeganEmpty_saysSo() {
+    StatusView view =
+        healthy(
+            "conditions: [{type: Ready, status: 'True', reason: StartedEmpty, message: m}]",
+            "",
+            "");
+
+    assertThat(view.next()).startsWith("it began empty");
+    assertThat(view.details()).containsExactly("StartedEmpty: m");
+  }
+
   /// The view of a healthy cluster with a schedule and a user, given the fields of their statuses.
   private static StatusView healthy(String cluster, String schedule, String user) {
     String object = "metadata: {name: %s, namespace: default}\nspec: {}\nstatus: {%s}";

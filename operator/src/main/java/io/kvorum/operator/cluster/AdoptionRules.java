@@ -64,7 +64,11 @@ final class AdoptionRules {
                       .formatted(
                           String.join(", ", volumes),
                           RestoreRules.applies(s) ? "start from spec.bootstrap" : "start empty")));
-      case ADOPT -> Optional.of(adopt(s, earlier, volumes));
+      case ADOPT ->
+          Optional.of(
+              RestoreRules.objectionToAdoption(s)
+                  .<Step>map(Step.Wait::new)
+                  .orElseGet(() -> adopt(s, earlier, volumes)));
     };
   }
 

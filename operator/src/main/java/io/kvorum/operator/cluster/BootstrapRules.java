@@ -11,6 +11,7 @@ import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.SourceRecord;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.VolumeState;
 import io.kvorum.operator.recovery.RestoreRules;
@@ -57,6 +58,7 @@ final class BootstrapRules {
       return new Step.UpdateClusterState(
           s.clusterRecord()
               .allocate(serial)
+              .withSource(SourceRecord.of("", SourceRecord.Verdict.EMPTY, "", s.observed().now()))
               .begin(
                   ChangeType.BOOTSTRAP_CLUSTER,
                   name,

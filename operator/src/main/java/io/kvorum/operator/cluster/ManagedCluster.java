@@ -210,7 +210,7 @@ final class ManagedCluster implements AutoCloseable {
     reportStep(cluster, step, outcome);
     if (outcome instanceof StepOutcome.Applied) {
       RestoreRules.completion(situation, step, settings.importFrom() != null)
-          .ifPresent(message -> shared.events().record(cluster, false, Reason.RESTORED, message));
+          .ifPresent(news -> shared.events().record(cluster, false, news.reason(), news.message()));
     }
     // After a write, the next reconciliation starts immediately and can save minor changes.
     boolean canWait =

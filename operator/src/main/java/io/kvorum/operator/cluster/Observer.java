@@ -605,7 +605,14 @@ public final class Observer {
             .toList(),
         storeMembers.stream().anyMatch(record -> ClusterObjects.isOrphan(settings, record)),
         byCluster(Ownership.adoptable(settings, storeMembers, volumes)),
-        byCluster(volumes.stream().filter(volume -> ClusterObjects.isOrphan(settings, volume))));
+        byCluster(volumes.stream().filter(volume -> ClusterObjects.isOrphan(settings, volume))),
+        volumes.stream()
+            .filter(volume ->
+                ClusterObjects.isOwn(settings, volume)
+                    || volumes.stream().noneMatch(any -> ClusterObjects.isOwn(settings, any)))
+            .map(volume -> PodMapper.annotation(volume, Labels.RESTORED_FROM))
+            .filter(source -> !source.isEmpty())
+            .collect(Collectors.toSet()));
   }
 
   private static List<List<String>> byCluster(Stream<PersistentVolumeClaim> volumes) {

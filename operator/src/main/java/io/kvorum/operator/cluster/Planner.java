@@ -17,6 +17,8 @@ import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
+import io.kvorum.operator.recovery.ComparisonRules;
+import io.kvorum.operator.recovery.LateRestoreRules;
 import io.kvorum.operator.recovery.RecoveryRequests;
 import io.kvorum.operator.recovery.RecoveryRules;
 import io.kvorum.operator.standby.StandbyRules;
@@ -41,6 +43,7 @@ import java.util.stream.Stream;
 ///
 /// - `SupportRules` comes before any member is added, so that the first member is told that the
 ///   cluster exists and cannot form a second one.
+/// - `ComparisonRules.begin` comes before `remember`, whose cluster ID lets the clients in.
 /// - `remember` comes before the rules that act on members, because they trust the records for a
 ///   member's ID, its volume and the length of its outage.
 /// - `LastBackupRules` comes before `hibernate`, because a backup needs the members.
@@ -102,6 +105,7 @@ public final class Planner {
       List.of(
           CUT_OVER,
           repair(SupportRules::next),
+          repair(ComparisonRules::begin),
           repair(RecordRules::remember),
           repair(RecordRules::rememberLastSeen),
           repair(TlsRotationRules::next),
@@ -115,6 +119,8 @@ public final class Planner {
           repair(SuspensionRules::restart),
           repair(RepairRules::inPlace),
           repair(RecordRules::confirmVolumes),
+          repair(ComparisonRules::next),
+          repair(LateRestoreRules::next),
           Planner::nextChange);
 
   /// The last rules of the normal mode. Only these remove members.
@@ -135,7 +141,8 @@ public final class Planner {
           change(MembershipRules::awaitHealthyVoters),
           change(MembershipRules::add),
           change(RolloutRules::rollOut),
-          change(Planner::finish));
+          change(Planner::finish),
+          change(LateRestoreRules::await));
 
   /// Returns a step or nothing, and adds the steps that it found blocked to `objections`.
   private interface Rule {

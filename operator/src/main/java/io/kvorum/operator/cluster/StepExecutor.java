@@ -107,7 +107,8 @@ public final class StepExecutor {
         || step instanceof Step.ApplyClientService
         || step instanceof Step.CreateVolume
         || step instanceof Step.CreateFencedVolume
-        || step instanceof Step.CreateJob;
+        || step instanceof Step.CreateJob
+        || step instanceof Step.CreateCheck;
   }
 
   /// Performs a step of a cluster that is being deleted. Errors are thrown, and the caller retries.
@@ -175,6 +176,7 @@ public final class StepExecutor {
           annotate(namespace, name, uid, "{\"%s\":\"true\"}".formatted(Labels.REDUNDANT));
       case Step.LabelPod label -> label(namespace, label);
       case Step.CreateJob create -> recovery.create(create);
+      case Step.CreateCheck check -> recovery.create(check);
       case Step.DeleteJob delete -> recovery.delete(delete);
       case Step.CreateFencedVolume(var volume) -> recovery.createFenced(volume);
       case Step.CreateFencedPod(var pod) -> recovery.createFenced(pod);
@@ -311,6 +313,11 @@ public final class StepExecutor {
     if (member != null) {
       claim.getMetadata().getAnnotations().put(Labels.CREATED_FOR, member.getMetadata().getUid());
     }
+    view.observed()
+        .clusterRecord()
+        .origin()
+        .restoredSource()
+        .ifPresent(id -> claim.getMetadata().getAnnotations().put(Labels.RESTORED_FROM, id));
     if (step.redundant()) {
       claim.getMetadata().getAnnotations().put(Labels.REDUNDANT, "true");
     }

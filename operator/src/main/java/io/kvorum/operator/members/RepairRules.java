@@ -141,7 +141,9 @@ public final class RepairRules {
       return delete(member, pod, "its initial-cluster list is out of date");
     }
     boolean votes = pod.role() == PodState.Role.VOTER;
-    if (listed != null && listed.entry().learner() == votes) {
+    if (listed != null
+        && listed.entry().learner() == votes
+        && (votes || !s.origin().keepsClientsOut())) {
       return Optional.of(
           new Step.LabelPod(
               member.name(),
@@ -250,9 +252,10 @@ public final class RepairRules {
         listed == null
             ? member.seed() || member.record().phase().votes()
             : !listed.entry().learner();
-    // An adopted volume may hold another store, so it gets no clients until it is listed.
+    // An adopted volume may hold another store, or outdated data, so it gets no clients yet.
     boolean isUnconfirmed =
-        listed == null && s.clusterRecord().bootstrapped() && !member.record().phase().votes();
+        (listed == null && s.clusterRecord().bootstrapped() && !member.record().phase().votes())
+            || s.origin().keepsClientsOut();
     PodState.Role role = votes && !isUnconfirmed ? PodState.Role.VOTER : PodState.Role.LEARNER;
     return new Step.CreatePod(
         member.name(),

@@ -282,7 +282,8 @@ public record ClusterRecord(
             origin.recovery(),
             origin.lastRecovery(),
             origin.importStage(),
-            origin.fenced()));
+            origin.fenced(),
+            origin.source()));
   }
 
   public ClusterRecord recovering(@Nullable RecoveryRecord recovery) {
@@ -292,11 +293,17 @@ public record ClusterRecord(
             recovery,
             origin.lastRecovery(),
             origin.importStage(),
-            origin.fenced()));
+            origin.fenced(),
+            origin.source()));
   }
 
   public ClusterRecord recovered(RecoveryRecord recovery) {
-    return with(new DataOrigin(origin.restore(), null, recovery, null, origin.fenced()));
+    return with(
+        new DataOrigin(origin.restore(), null, recovery, null, origin.fenced(), origin.source()));
+  }
+
+  public ClusterRecord withSource(@Nullable SourceRecord source) {
+    return with(origin.withSource(source));
   }
 
   public ClusterRecord with(DataOrigin next) {

@@ -11,14 +11,26 @@ import org.jspecify.annotations.Nullable;
 /// @param importStage as last read from the store; null without an import, and just after a
 ///   recovery
 /// @param fenced whether a cut-over has fenced this cluster, as last seen
+/// @param source null if the cluster is older than that record, or has lost it
 public record DataOrigin(
     @Nullable RestoreRecord restore,
     @Nullable RecoveryRecord recovery,
     @Nullable RecoveryRecord lastRecovery,
     @Nullable ImportStage importStage,
-    boolean fenced) {
+    boolean fenced,
+    @Nullable SourceRecord source) {
 
-  public static final DataOrigin NONE = new DataOrigin(null, null, null, null, false);
+  public static final DataOrigin NONE = new DataOrigin(null, null, null, null, false, null);
+
+  /// An origin of which no source is recorded.
+  public DataOrigin(
+      @Nullable RestoreRecord restore,
+      @Nullable RecoveryRecord recovery,
+      @Nullable RecoveryRecord lastRecovery,
+      @Nullable ImportStage importStage,
+      boolean fenced) {
+    this(restore, recovery, lastRecovery, importStage, fenced, null);
+  }
 
   /// How far an import has come. Clients can write in the last two stages.
   public enum ImportStage {
@@ -28,11 +40,27 @@ public record DataOrigin(
   }
 
   public DataOrigin at(ImportStage stage) {
-    return new DataOrigin(restore, recovery, lastRecovery, stage, fenced);
+    return new DataOrigin(restore, recovery, lastRecovery, stage, fenced, source);
   }
 
   public DataOrigin withFence(boolean isRaised) {
-    return new DataOrigin(restore, recovery, lastRecovery, importStage, isRaised);
+    return new DataOrigin(restore, recovery, lastRecovery, importStage, isRaised, source);
+  }
+
+  DataOrigin withSource(@Nullable SourceRecord next) {
+    return new DataOrigin(restore, recovery, lastRecovery, importStage, fenced, next);
+  }
+
+  /// The [BootstrapSource#id] that the cluster was restored from. Its new volumes note it.
+  public Optional<String> restoredSource() {
+    return Optional.ofNullable(source)
+        .filter(known -> known.verdict() == SourceRecord.Verdict.RESTORED)
+        .map(SourceRecord::id);
+  }
+
+  /// Whether the data must be compared with the backups before a client sees it.
+  public boolean keepsClientsOut() {
+    return source != null && source.keepsClientsOut();
   }
 
   /// The latest recovery that has passed the point of no return.

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 /// The spec as the planner needs it, with all defaults applied.
 ///
 /// `templates` are the hashes of the desired Pod, one for each peer URL scheme. `maxLearners` is
-/// how many learners the store accepts at a time. `restore` is the hash of the settings of
-/// `spec.bootstrap.restore`, and null without one. `podSettings` are opaque: they let the operator
-/// build the desired Pod again later. `clientTls` is null if clients connect without TLS.
+/// how many learners the store accepts at a time. `restore` is null if `spec.bootstrap` names no
+/// data. `podSettings` are opaque: they let the operator build the desired Pod again later.
+/// `clientTls` is null if clients connect without TLS.
 public record DesiredState(
     Naming naming,
     int replicas,
@@ -26,7 +26,7 @@ public record DesiredState(
     StorageSpec.ExistingVolumes existingVolumes,
     List<MaintenanceWindow> maintenanceWindows,
     FailurePolicy failurePolicy,
-    @Nullable String restore,
+    @Nullable BootstrapSource restore,
     boolean runsEtcd,
     String podSettings,
     TlsSpec.@Nullable ClientAuth clientTls,

@@ -42,7 +42,13 @@ public final class MixedStores {
 
   /// Whether no store is chosen yet, and no Pod is in the client Service.
   public static boolean keepsClientsOut(Situation s) {
-    return s.isNeverSeen()
+    return s.isNeverSeen() && hasHadNoClients(s);
+  }
+
+  /// Whether the cluster has adopted its data, and no Pod has been in the client Service yet.
+  public static boolean hasHadNoClients(Situation s) {
+    return s.clusterRecord().bootstrapped()
+        && s.clusterRecord().clusterId() == null
         && s.observed().leftovers().pods().isEmpty()
         && s.observed().members().stream()
             .noneMatch(

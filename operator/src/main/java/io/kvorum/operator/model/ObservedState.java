@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -126,13 +127,19 @@ public record ObservedState(
   ///
   /// @param volumes those that may be adopted
   /// @param unused the same, and those that do not belong with this cluster's data
+  /// @param sources the [BootstrapSource#id] of the restores that those volumes, and the adopted
+  ///   ones, go back to
   public record Earlier(
-      List<String> ending, boolean members, List<List<String>> volumes, List<List<String>> unused) {
+      List<String> ending,
+      boolean members,
+      List<List<String>> volumes,
+      List<List<String>> unused,
+      Set<String> sources) {
 
     public static final Earlier NONE = new Earlier(List.of(), false, List.of());
 
     public Earlier(List<String> ending, boolean members, List<List<String>> volumes) {
-      this(ending, members, volumes, volumes);
+      this(ending, members, volumes, volumes, Set.of());
     }
 
     public boolean areSeveral() {

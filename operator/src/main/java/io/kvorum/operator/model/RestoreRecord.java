@@ -23,6 +23,11 @@ public record RestoreRecord(
     /// The delay doubles with each failure, up to 16 minutes.
     private static final int MOST_DOUBLINGS = 6;
 
+    static Failure after(@Nullable Failure last, RestoreJobState.Failed job, Instant now) {
+      int count = last == null ? 1 : last.count() + 1;
+      return new Failure(job.uid(), job.reason(), job.message(), count, now);
+    }
+
     /// Whether the volume holds something other than this restore.
     public boolean foundOtherData() {
       return reason == Reason.DATA_DIR_NOT_EMPTY;
@@ -36,9 +41,7 @@ public record RestoreRecord(
   }
 
   public RestoreRecord failed(RestoreJobState.Failed job, Instant now) {
-    int count = failure == null ? 1 : failure.count() + 1;
-    return new RestoreRecord(
-        member, settings, new Failure(job.uid(), job.reason(), job.message(), count, now), null);
+    return new RestoreRecord(member, settings, Failure.after(failure, job, now), null);
   }
 
   public RestoreRecord succeeded(RestoredData restored) {

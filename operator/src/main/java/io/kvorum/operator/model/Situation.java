@@ -703,7 +703,7 @@ public final class Situation {
         member.name(),
         newVolumeBytes(),
         schemeOf(member),
-        !member.seed(),
+        !member.seed() || (origin().restore() != null && !clusterRecord().bootstrapped()),
         "a new member needs a volume");
   }
 

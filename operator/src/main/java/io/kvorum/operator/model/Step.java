@@ -60,7 +60,7 @@ public sealed interface Step {
       case DeletePod _ -> Action.DELETE_POD;
       case LabelPod _ -> Action.LABEL_POD;
       case FencePod _ -> Action.FENCE_POD;
-      case CreateJob _ -> Action.CREATE_JOB;
+      case CreateJob _, CreateCheck _ -> Action.CREATE_JOB;
       case DeleteJob _ -> Action.DELETE_JOB;
       case UpdateCertificates _ -> Action.UPDATE_CERTIFICATES;
       case RefreshMount _ -> Action.REFRESH_MOUNT;
@@ -114,6 +114,7 @@ public sealed interface Step {
         || this instanceof CreateStoreMember
         || this instanceof CreateVolume
         || this instanceof CreateJob
+        || this instanceof CreateCheck
         || this instanceof DeleteJob
         || this instanceof CreateFencedVolume
         || this instanceof CreateFencedPod
@@ -212,7 +213,7 @@ public sealed interface Step {
   record DeleteStoreMember(String member, String uid, String reason) implements Step {}
 
   /// The claim records the scheme of the member's peer URL, in case the StoreMember is lost. It is
-  /// `redundant` if the member joins a store, and so gets all its data from there.
+  /// `redundant` if the member gets all its data from a store that it joins, or from a backup.
   record CreateVolume(
       String member, long bytes, Scheme peerScheme, boolean redundant, String reason)
       implements Step {}
@@ -281,7 +282,7 @@ public sealed interface Step {
   record RetainVolume(String member, String uid, String reason) implements Step {}
 
   /// Creates the Job that fills the member's volume. It copies the volume of `survivor`, as the
-  /// StoreOperation `request` says. If both are empty, it follows `spec.bootstrap.restore`.
+  /// StoreOperation `request` says. Without a request, it follows `spec.bootstrap.restore`.
   ///
   /// @param keepsFence whether the copy gets the fence of a cut-over, even if the survivor lacks it
   /// @param nodesOfOldMembers the nodes on which a member will make room for this one
@@ -300,6 +301,22 @@ public sealed interface Step {
       return new CreateJob(member, peerUrl, survivor, request, keepsFence, List.of(), reason);
     }
   }
+
+  /// Creates a Job that only reads, and fails unless what it checks is true.
+  sealed interface CreateCheck extends Step {}
+
+  /// Checks that no client has written to the volume of a stopped member. The Job takes the place
+  /// of the one that has filled the volume of `member`.
+  record CheckUnwritten(
+      String member, String volume, String clusterId, long revision, String reason)
+      implements CreateCheck {}
+
+  /// Checks that the destination of `spec.bootstrap.restore` has nothing that this store lacks. The
+  /// Job has the cluster's name in place of a member's.
+  ///
+  /// @param wasRestored whether the store began as a restore from there
+  record CompareWithBackups(String clusterId, long revision, boolean wasRestored, String reason)
+      implements CreateCheck {}
 
   record DeleteJob(String member, String reason) implements Step {}
 

@@ -21,6 +21,7 @@ import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterSpec;
 import io.kvorum.crds.TlsSpec;
 import io.kvorum.node.net.time.GoDuration;
+import io.kvorum.operator.model.BootstrapSource;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.MaintenanceWindow;
@@ -281,15 +282,32 @@ public final class ClusterSettings {
             failures.nodeLost() == FailurePolicySpec.NodeLost.REPLACE,
             failures.crashLoopRestarts(),
             GoDuration.parse(failures.minTimeBetweenReplacements())),
-        // The Job starts from the members' Pod, so an edit of that restarts the restore too.
-        restore() == null && importFrom() == null
-            ? null
-            : bootstrapHash() + ContentHash.hash(Arrays.asList(specOfPods(), spec.job())),
+        restore() == null && importFrom() == null ? null : bootstrapSource(),
         runsEtcd(),
         JSON.asJson(new OfPod(specOfPods(), trustAtStart(), spec.inheritedMetadata())),
         encrypts(Plane.CLIENT) ? spec.tls().client().clientAuth() : null,
         Objects.requireNonNullElse(spec.suspendedMembers(), Set.of()),
         spec.dataLossAcknowledgedFor());
+  }
+
+  private BootstrapSource bootstrapSource() {
+    // The Job starts from the members' Pod, so an edit of that restarts the restore too.
+    String settings = bootstrapHash() + ContentHash.hash(Arrays.asList(specOfPods(), spec.job()));
+    BootstrapSpec.Restore restore = restore();
+    if (restore == null) {
+      return new BootstrapSource(settings, bootstrapHash(), BootstrapSource.Kind.IMPORT, 0);
+    }
+    ObjectNode named =
+        JSON.convertValue(restore, ObjectNode.class)
+            .retain("destination", "backupRef", "clusterID", "file", "at");
+    return new BootstrapSource(
+        settings,
+        ContentHash.hash(named),
+        Stream.of(restore.backupRef(), restore.clusterID(), restore.file(), restore.at())
+                .allMatch(Objects::isNull)
+            ? BootstrapSource.Kind.NEWEST
+            : BootstrapSource.Kind.POINT,
+        restore.bumpRevision());
   }
 
   /// The backup that a new cluster starts from; null if it starts empty.
@@ -302,7 +320,7 @@ public final class ClusterSettings {
     return spec.bootstrap() == null ? null : spec.bootstrap().importFrom();
   }
 
-  /// The start of [DesiredState#restore], which only `spec.bootstrap` decides.
+  /// The start of [BootstrapSource#settings], which only `spec.bootstrap` decides.
   public String bootstrapHash() {
     return ContentHash.hash(JSON.convertValue(spec.bootstrap(), JsonNode.class));
   }

@@ -82,6 +82,9 @@ public final class Labels {
   /// On a claim: `true` if the store has all its writes. Its member has yet to vote, or has left.
   public static final String REDUNDANT = "kvorum.io/redundant";
 
+  /// On a claim: a hash of the `spec.bootstrap.restore` that its cluster was restored from.
+  public static final String RESTORED_FROM = "kvorum.io/restored-from";
+
   /// On an adopted object: the UID of the StoreCluster that left it.
   public static final String ADOPTED_FROM = "kvorum.io/adopted-from";
 

@@ -87,13 +87,16 @@ public final class RecoveryObserver {
     RestoreRecord restore = clusterRecord.bootstrapped() ? null : clusterRecord.origin().restore();
     String filled =
         recovery != null ? recovery.member() : restore != null ? restore.member() : null;
+    if (filled == null && clusterRecord.origin().keepsClientsOut()) {
+      filled = cluster.getMetadata().getName();
+    }
     RestoreJobState job =
         filled == null
             ? new RestoreJobState.Absent()
             : job(
                 cluster,
                 filled,
-                recovery == null
+                recovery == null || LateRestoreRules.isLate(recovery)
                     ? JobFields.RESTORE
                     : recovery.inPlace() ? JobFields.IN_PLACE : JobFields.RECOVERY,
                 now);

@@ -326,6 +326,8 @@ public final class RecoveryRequests {
                 : s.observed().members().isEmpty())
         .filter(last ->
             existing.stream()
+                // No member has served from a restore that was interrupted.
+                .filter(name -> !s.observed().leftovers().redundant().contains(name))
                 .allMatch(name -> s.naming().serial(name).orElse(0) < last.successor()))
         .map(last ->
             "PersistentVolumeClaims %s hold data from before a restore or recovery of a previous cluster with this name, and no later volume is left; delete them or set spec.storage.existingVolumes to Ignore; after Ignore, a StoreOperation of type Restore with claimName: %s brings that data back"
@@ -358,7 +360,10 @@ public final class RecoveryRequests {
     return obstacle(s, recovery)
         .map(why ->
             why
-                + "; fix that, or delete the StoreOperation"
+                + "; fix that, or "
+                + (LateRestoreRules.isLate(recovery)
+                    ? "remove spec.bootstrap.restore"
+                    : "delete the StoreOperation")
                 + (recovery.copiesInPlace() ? "" : " to get the old members back"));
   }
 
@@ -381,13 +386,15 @@ public final class RecoveryRequests {
               ? Optional.ofNullable(job.obstacle())
               : Optional.empty();
       case STARTING ->
-          candidate != null
-                  && candidate.pod() instanceof PodState.Present pod
-                  && (pod.restarts() > 0 || pod.problem() != PodState.Problem.NONE)
-              ? Optional.of(
-                  "Pod %s does not start; see kubectl describe pod %1$s -n %2$s"
-                      .formatted(candidate.name(), s.naming().namespace()))
-              : Optional.empty();
+          s.job() instanceof RestoreJobState.Active check
+              ? Optional.ofNullable(check.obstacle())
+              : candidate != null
+                      && candidate.pod() instanceof PodState.Present pod
+                      && (pod.restarts() > 0 || pod.problem() != PodState.Problem.NONE)
+                  ? Optional.of(
+                      "Pod %s does not start; see kubectl describe pod %1$s -n %2$s"
+                          .formatted(candidate.name(), s.naming().namespace()))
+                  : Optional.empty();
       case UNDOING, SWITCHING, DONE, ACKNOWLEDGED -> Optional.empty();
     };
   }

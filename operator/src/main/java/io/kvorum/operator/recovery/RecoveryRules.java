@@ -82,11 +82,16 @@ public final class RecoveryRules {
     RecoveryRecord last = s.origin().committedRecovery();
     return (recovery == null
             || recovery.copiesInPlace()
-            || (RecoveryRequests.current(s).isEmpty()
-                && !(s.job() instanceof RestoreJobState.Active))
+            || (!isRequested(s, recovery) && !(s.job() instanceof RestoreJobState.Active))
             || recovery.stage().compareTo(Stage.UNDOING) >= 0)
         && (last == null
             || s.naming().serial(member).orElse(0) >= s.naming().serial(last.member()).orElse(0));
+  }
+
+  private static boolean isRequested(Situation s, RecoveryRecord recovery) {
+    return LateRestoreRules.isLate(recovery)
+        ? LateRestoreRules.isRequested(s, recovery)
+        : RecoveryRequests.current(s).isPresent();
   }
 
   /// Why the recovery fails. If its record cannot be written, only the StoreOperation can say so.
@@ -219,20 +224,37 @@ public final class RecoveryRules {
   }
 
   private static Step begin(Situation s, OperationRequest request) {
-    int serial = s.nextSerial();
-    String name = s.naming().member(serial);
     boolean inPlace = request.type() == OperationType.RESTORE;
-    ChangeType change = inPlace ? ChangeType.RESTORE_CLUSTER : ChangeType.RECOVER_QUORUM;
     String reason =
         "StoreOperation %s %s"
             .formatted(
                 request.name(),
                 inPlace ? "requested it" : "names %s as survivor".formatted(request.member()));
+    String survivor = inPlace ? leader(s) : request.member();
+    return begin(s, request.uid(), inPlace, survivor, request.confirmedClusterId(), reason);
+  }
+
+  /// Begins a restore in place that no StoreOperation has requested.
+  static Step.UpdateClusterState beginInPlace(Situation s, String requestUid, String reason) {
+    String clusterId = Objects.requireNonNull(s.clusterRecord().clusterId());
+    return begin(s, requestUid, true, leader(s), clusterId, reason);
+  }
+
+  private static Step.UpdateClusterState begin(
+      Situation s,
+      String requestUid,
+      boolean inPlace,
+      String survivor,
+      String clusterId,
+      String reason) {
+    int serial = s.nextSerial();
+    String name = s.naming().member(serial);
+    ChangeType change = inPlace ? ChangeType.RESTORE_CLUSTER : ChangeType.RECOVER_QUORUM;
     var recovery =
         new RecoveryRecord(
-            request.uid(),
-            inPlace ? leader(s) : request.member(),
-            request.confirmedClusterId(),
+            requestUid,
+            survivor,
+            clusterId,
             name,
             s.naming().peerUrl(name, s.desired().peerScheme()),
             RecoveryRequests.shortfall(s),
@@ -274,8 +296,10 @@ public final class RecoveryRules {
   }
 
   private static Optional<Step> reasonToUndo(Situation s, RecoveryRecord recovery) {
-    if (RecoveryRequests.current(s).isEmpty()) {
-      return Optional.of(fail(s, recovery, Reason.CANCELLED, "its StoreOperation has ended"));
+    boolean isLate = LateRestoreRules.isLate(recovery);
+    if (!isRequested(s, recovery)) {
+      String why = isLate ? "it is no longer wanted" : "its StoreOperation has ended";
+      return Optional.of(fail(s, recovery, Reason.CANCELLED, why));
     }
     var needless =
         recovery.inPlace()
@@ -283,7 +307,7 @@ public final class RecoveryRules {
             : RecoveryRequests.quorum(s).or(() -> RecoveryRequests.returnedNodes(s, recovery));
     return needless
         .or(() -> RecoveryRequests.endangeredVolume(s))
-        .or(() -> StandbyRules.liftsFence(s, RecoveryRequests.current(s).orElseThrow()))
+        .or(() -> RecoveryRequests.current(s).flatMap(each -> StandbyRules.liftsFence(s, each)))
         .or(() ->
             recovery.stage() == Stage.STARTING || recovery.inPlace()
                 ? Optional.empty()
@@ -299,7 +323,8 @@ public final class RecoveryRules {
                             s,
                             recovery,
                             Reason.RECOVERY_BLOCKED,
-                            pod + " has a Pod again; stop whatever creates it, and try again")));
+                            pod + " has a Pod again; stop whatever creates it, and try again")))
+        .or(() -> isLate ? LateRestoreRules.check(s, recovery) : Optional.empty());
   }
 
   private static Stream<String> oldPods(Situation s) {
@@ -389,7 +414,7 @@ public final class RecoveryRules {
               recovery.member(),
               recovery.peerUrl(),
               recovery.survivor(),
-              RecoveryRequests.current(s).orElseThrow().name(),
+              RecoveryRequests.current(s).map(OperationRequest::name).orElse(""),
               !recovery.inPlace() && StandbyRules.isFenced(s),
               recovery.inPlace() ? nodesOfOldMembers(s) : List.of(),
               "copying " + what(recovery) + " to its volume");
@@ -510,7 +535,7 @@ public final class RecoveryRules {
       Situation s, RecoveryRecord recovery, ObservedMember candidate, PodState.Present pod) {
     if (candidate.isReady()) {
       return new Step.UpdateClusterState(
-          s.clusterRecord()
+          LateRestoreRules.switched(s, recovery)
               .formed(Objects.requireNonNull(recovery.data()).clusterID())
               .recovering(recovery.at(Stage.SWITCHING)),
           candidate.name() + " has started and takes the place of the old members");
@@ -636,6 +661,9 @@ public final class RecoveryRules {
   }
 
   private static Step fail(Situation s, RecoveryRecord recovery, Reason reason, String message) {
+    if (LateRestoreRules.isLate(recovery) && reason != Reason.CANCELLED) {
+      return LateRestoreRules.failed(s, recovery, new RestoreJobState.Failed("", reason, message));
+    }
     return save(
         s, recovery.undone(new Finding(reason, message)), "the recovery is given up: " + message);
   }

@@ -60,6 +60,17 @@ public final class RecoverySteps {
     };
   }
 
+  public StepOutcome create(Step.CreateCheck step) {
+    CtlJob job = CheckJobs.of(settings, step);
+    String subject = step.member().isEmpty() ? settings.naming().cluster() : step.member();
+    return job.rejection()
+        .<StepOutcome>map(StepOutcome.Rejected::permanently)
+        .orElseGet(() -> {
+          new Jobs(client, owner()).create(job.build(owner(), Naming.restoreJob(subject)));
+          return new StepOutcome.Applied();
+        });
+  }
+
   public StepOutcome delete(Step.DeleteJob step) {
     var jobs = new Jobs(client, owner());
     String name = Naming.restoreJob(step.member());

@@ -5,6 +5,7 @@ import io.kvorum.crds.OperationType;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.RestoredData;
 import io.kvorum.operator.members.RecordRules;
+import io.kvorum.operator.model.BootstrapSource;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.ObservedMember;
@@ -14,6 +15,8 @@ import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.RestoreJobState;
 import io.kvorum.operator.model.RestoreRecord;
 import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.SourceRecord;
+import io.kvorum.operator.model.SourceRecord.Verdict;
 import io.kvorum.operator.model.Step;
 import java.util.List;
 import java.util.Objects;
@@ -47,6 +50,40 @@ public final class RestoreRules {
         : Optional.empty();
   }
 
+  /// Why `existingVolumes: Adopt` does not decide alone: `spec.bootstrap` names other data than a
+  /// previous cluster's volumes may have. An adoption that has begun goes on.
+  public static Optional<String> objectionToAdoption(Situation s) {
+    BootstrapSource source = s.desired().restore();
+    List<String> volumes = s.observed().existingVolumes();
+    if (source == null
+        || volumes.isEmpty()
+        || !s.observed().leftovers().volumes().isEmpty()
+        || s.observed().leftovers().earlier().members()) {
+      return Optional.empty();
+    }
+    String question =
+        "PersistentVolumeClaims %s hold data of a previous cluster with this name, but %s; set spec.storage.existingVolumes to Ignore to %s, which keeps the volumes, or remove %s to start from the volumes";
+    String names = String.join(", ", volumes);
+    return switch (source.kind()) {
+      case NEWEST -> Optional.empty();
+      case POINT ->
+          Optional.of(
+                  question.formatted(
+                      names,
+                      "spec.bootstrap.restore names a point to restore",
+                      "restore that point",
+                      "the point from spec.bootstrap.restore"))
+              .filter(_ -> !ComparisonRules.cameFrom(s, source));
+      case IMPORT ->
+          Optional.of(
+              question.formatted(
+                  names,
+                  "the source of spec.bootstrap.importFrom may have newer data",
+                  "import it",
+                  "spec.bootstrap.importFrom"));
+    };
+  }
+
   private static boolean isRestored(Situation s) {
     RestoreRecord restore = s.origin().restore();
     ObservedMember seed = restore == null ? null : s.member(restore.member());
@@ -65,11 +102,20 @@ public final class RestoreRules {
         .filter(step -> s.objection(step).isEmpty());
   }
 
-  /// What an Event says if this step completes a restore. The Events of a restore's other steps
-  /// name only Pods and volumes. A store that starts empty has revision 1.
+  /// What an Event says if this step completes a restore, or ends it with an empty store. The
+  /// Events of a restore's other steps name only Pods and volumes.
   ///
   /// @param isImport whether the first data is a copy of a running etcd
-  public static Optional<String> completion(Situation s, Step step, boolean isImport) {
+  public static Optional<Finding> completion(Situation s, Step step, boolean isImport) {
+    return restored(s, step, isImport)
+        .map(message -> new Finding(Reason.RESTORED, message))
+        .or(() ->
+            step instanceof Step.UpdateClusterState save
+                ? EmptyStart.news(s, save.clusterRecord())
+                : Optional.empty());
+  }
+
+  private static Optional<String> restored(Situation s, Step step, boolean isImport) {
     return switch (step) {
       case Step.UpdateOperationStatus(var request, var progress)
           when request.type() == OperationType.RESTORE
@@ -81,10 +127,15 @@ public final class RestoreRules {
           when next.bootstrapped() && !s.clusterRecord().bootstrapped() && !isImport ->
           next.origin()
               .latestData()
-              .filter(data -> data.revision() > 1)
+              .filter(data -> !data.isEmpty())
               .map(data ->
                   "the restore is complete: the cluster has started with revision %d of %s"
                       .formatted(data.revision(), data.source()));
+      case Step.UpdateClusterState(var next, var _) when s.origin().recovery() != null ->
+          Optional.ofNullable(next.origin().lastRecovery())
+              .filter(
+                  last -> LateRestoreRules.isLate(last) && !last.equals(s.origin().lastRecovery()))
+              .map(last -> "the restore from spec.bootstrap is complete: " + last.loss());
       default -> Optional.empty();
     };
   }
@@ -108,8 +159,7 @@ public final class RestoreRules {
                             Naming.restoreJob(restore.member()),
                             failure.reason().text(),
                             failure.message())),
-                Obstacle.isPermanent(failure.reason())
-                    && restore.settings().equals(s.desired().restore())));
+                Obstacle.isPermanent(failure.reason()) && isCurrent(s, restore)));
   }
 
   /// Records that this member is to be restored. The Job of an abandoned member goes first, because
@@ -131,12 +181,18 @@ public final class RestoreRules {
     if (restore != null && !(s.job() instanceof RestoreJobState.Absent)) {
       return Optional.of(s.deleteJob(restore.member(), "the restore begins again"));
     }
+    BootstrapSource source = Objects.requireNonNull(s.desired().restore());
     return Optional.of(
-        save(
-            s,
-            new RestoreRecord(
-                seed.name(), Objects.requireNonNull(s.desired().restore()), null, null),
+        new Step.UpdateClusterState(
+            s.clusterRecord()
+                .restoring(new RestoreRecord(seed.name(), source.settings(), null, null))
+                .withSource(SourceRecord.of(source.id(), Verdict.RESTORED, "", s.observed().now())),
             seed.name() + " will start from a backup"));
+  }
+
+  private static boolean isCurrent(Situation s, RestoreRecord restore) {
+    BootstrapSource source = s.desired().restore();
+    return source != null && source.settings().equals(restore.settings());
   }
 
   /// The next step towards a filled volume; empty once the member may start on it.
@@ -153,7 +209,7 @@ public final class RestoreRules {
     // A Job may just have finished with the old source, so the new one gets a new volume.
     boolean holdsOtherData = restore.failure() != null && restore.failure().foundOtherData();
     return Optional.of(
-        restore.settings().equals(s.desired().restore()) || holdsOtherData
+        isCurrent(s, restore) || holdsOtherData
             ? runJob(s, seed, restore)
             : RecordRules.startAgain(s, seed, "the spec was edited during the restore"));
   }
@@ -180,10 +236,22 @@ public final class RestoreRules {
                   + Naming.restoreJob(seed.name())
                   + " is restoring the backup"
                   + job.progress());
-      case RestoreJobState.Succeeded(var _, RestoredData data, var _) ->
-          save(s, restore.succeeded(data), "revision " + data.revision() + " is restored");
+      case RestoreJobState.Succeeded(var _, RestoredData data, var _) -> succeed(s, restore, data);
       case RestoreJobState.Failed failed -> retry(s, restore, failed);
     };
+  }
+
+  private static Step succeed(Situation s, RestoreRecord restore, RestoredData data) {
+    SourceRecord known = s.origin().source();
+    if (!data.isEmpty() || known == null) {
+      return save(s, restore.succeeded(data), "revision " + data.revision() + " is restored");
+    }
+    return new Step.UpdateClusterState(
+        s.clusterRecord()
+            .restoring(restore.succeeded(data))
+            .withSource(
+                SourceRecord.of(known.id(), Verdict.EMPTY, data.source(), s.observed().now())),
+        "the destination holds no backup, so the cluster starts empty");
   }
 
   /// Deletes a Job whose Pod has no node, so that it starts again in another way.

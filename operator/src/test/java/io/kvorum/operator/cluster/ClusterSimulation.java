@@ -12,6 +12,7 @@ import io.kvorum.node.client.identity.Identity;
 import io.kvorum.operator.cluster.FakeKubernetes.Pod;
 import io.kvorum.operator.cluster.FakeKubernetes.Recorded;
 import io.kvorum.operator.cluster.FakeKubernetes.Volume;
+import io.kvorum.operator.model.BootstrapSource;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.FailureDetector;
@@ -294,7 +295,10 @@ public final class ClusterSimulation {
   /// Sets `spec.bootstrap.restore`, or removes it if the source is null.
   void restoreFrom(@Nullable String source) {
     recoveries.mustRestore = true;
-    edit(source, desired.suspendedMembers(), desired.dataLossAcknowledgedFor());
+    edit(
+        source == null ? null : FakeRecovery.source(source),
+        desired.suspendedMembers(),
+        desired.dataLossAcknowledgedFor());
   }
 
   void suspend(String member) {
@@ -314,7 +318,7 @@ public final class ClusterSimulation {
   }
 
   private void edit(
-      @Nullable String restore, Set<String> suspended, @Nullable String acknowledged) {
+      @Nullable BootstrapSource restore, Set<String> suspended, @Nullable String acknowledged) {
     desired =
         new DesiredState(
             desired.naming(),
@@ -936,6 +940,10 @@ public final class ClusterSimulation {
         volumes.put(name, volume.peerScheme);
       }
     });
+    List<List<String>> earlier =
+        Stream.of(kubernetes.earlier.stream().filter(this::mayHoldData).toList())
+            .filter(names -> !names.isEmpty())
+            .toList();
     return new ObservedState.Leftovers(
         strays,
         volumes,
@@ -943,9 +951,11 @@ public final class ClusterSimulation {
         new ObservedState.Earlier(
             kubernetes.earlier.stream().filter(this::isEnding).toList(),
             kubernetes.earlier.stream().anyMatch(kubernetes.storeMembers::containsKey),
-            Stream.of(kubernetes.earlier.stream().filter(this::mayHoldData).toList())
-                .filter(names -> !names.isEmpty())
-                .toList()),
+            earlier,
+            earlier,
+            kubernetes.volumes.values().stream()
+                .map(volume -> volume.restoredFrom)
+                .collect(Collectors.toSet())),
         kubernetes.volumes.entrySet().stream()
             .filter(each -> each.getValue().redundant)
             .map(each -> each.getKey())
@@ -1238,6 +1248,7 @@ public final class ClusterSimulation {
         create(create, kubernetes.pods);
       }
       case Step.CreateJob create -> recoveries.create(create);
+      case Step.CreateCheck check -> recoveries.checks.create(check);
       case Step.DeleteJob delete -> recoveries.delete(delete);
       case Step.CreateFencedVolume(var volume) -> recoveries.createFenced(volume);
       case Step.CreateFencedPod(var pod) -> create(pod, recoveries.fencedPods);
@@ -1279,6 +1290,7 @@ public final class ClusterSimulation {
           volume.askedBytes = desired.volumeBytes();
           volume.createdFor = recordUid(name);
           volume.redundant = create.redundant();
+          volume.restoredFrom = kubernetes.clusterRecord.origin().restoredSource().orElse("");
           return volume;
         });
   }

@@ -73,7 +73,7 @@ final class CutOverSimulation {
   private @Nullable Seen seen;
 
   CutOverSimulation() {
-    world.restoreFrom("source");
+    world.restoreFrom(FakeRecovery.IMPORT);
     runUntil(() -> world.store.voters().size() == 3 && steps.getLast() instanceof Step.Done);
   }
 

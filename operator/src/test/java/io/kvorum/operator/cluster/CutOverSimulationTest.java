@@ -338,7 +338,7 @@ final class CutOverSimulationTest {
     FakeKubernetes kubernetes = sim.world.kubernetes;
     kubernetes.clusterRecord =
         kubernetes.clusterRecord.with(
-            new DataOrigin(sim.observe().origin().restore(), null, null, null, false));
+            new DataOrigin(sim.observe().origin().restore(), null, null, null, false, null));
     sim.world.forbidden = Step.UpdateClusterState.class::isInstance;
     String name = sim.cutOver(Fence.ALARM, true);
 

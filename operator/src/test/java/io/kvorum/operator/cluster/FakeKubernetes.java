@@ -118,6 +118,9 @@ final class FakeKubernetes {
     Scheme peerScheme;
     boolean terminating;
 
+    /// The source that its cluster was restored from; empty if there is none.
+    String restoredFrom = "";
+
     /// A member that starts on it finds its data damaged.
     boolean damaged;
 

@@ -6,6 +6,7 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.RestoredData;
 import io.kvorum.operator.cluster.FakeKubernetes.Pod;
 import io.kvorum.operator.cluster.FakeKubernetes.Volume;
+import io.kvorum.operator.model.BootstrapSource;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.MemberHealth;
@@ -46,6 +47,15 @@ final class FakeRecovery {
   /// A restore from a source with this prefix fails.
   static final String BAD_SOURCE = "bad";
 
+  /// A source with this prefix holds no backup.
+  static final String EMPTY_SOURCE = "empty";
+
+  /// A source with this prefix names a point.
+  static final String POINT = "point";
+
+  /// A source with this prefix is a running store.
+  static final String IMPORT = "import";
+
   private static final String BACKUP = "a backup";
   private static final Duration JOB_TIME = Duration.ofSeconds(8);
 
@@ -57,6 +67,9 @@ final class FakeRecovery {
     final Instant end;
     RestoreJobState state;
     boolean lacksClaim;
+
+    /// The settings of `spec.bootstrap`, if it follows them.
+    String asked = "";
 
     /// The member's template when it was created.
     String template = "";
@@ -90,6 +103,11 @@ final class FakeRecovery {
 
   /// Gives a Job that would succeed the result that it has with real backups.
   UnaryOperator<RestoreJobState> withBackups = state -> state;
+
+  final FakeChecks checks;
+
+  /// The revision that the members report; 0 if it does not matter.
+  long revision;
 
   String clusterId = "c1";
   boolean nextJobFails;
@@ -139,6 +157,15 @@ final class FakeRecovery {
   FakeRecovery(ClusterSimulation world) {
     this.world = world;
     this.kubernetes = world.kubernetes;
+    this.checks = new FakeChecks(world);
+  }
+
+  static BootstrapSource source(String name) {
+    BootstrapSource.Kind kind =
+        name.startsWith(POINT)
+            ? BootstrapSource.Kind.POINT
+            : name.startsWith(IMPORT) ? BootstrapSource.Kind.IMPORT : BootstrapSource.Kind.NEWEST;
+    return new BootstrapSource(name, name, kind, 0);
   }
 
   // ---- what is seen
@@ -147,14 +174,17 @@ final class FakeRecovery {
   RecoveryState observe(ClusterRecord clusterRecord) {
     RecoveryRecord recovery = clusterRecord.origin().recovery();
     RestoreRecord restore = clusterRecord.bootstrapped() ? null : clusterRecord.origin().restore();
-    Job job =
-        jobs.get(recovery != null ? recovery.member() : restore != null ? restore.member() : "");
+    String compared =
+        clusterRecord.origin().keepsClientsOut() ? world.desired.naming().cluster() : "";
+    String subject =
+        recovery != null ? recovery.member() : restore != null ? restore.member() : compared;
+    Job job = jobs.get(subject);
     var nodes = new TreeMap<String, String>();
     kubernetes.pods.forEach((name, pod) -> nodes.put(name, "node-" + pod.node));
     var ready =
         new TreeSet<>(recovery == null ? List.<String>of() : recovery.shortfall().lostNodes());
     kubernetes.deadNodes.keySet().forEach(node -> ready.remove("node-" + node));
-    RestoreJobState state = job == null ? new RestoreJobState.Absent() : job.state;
+    RestoreJobState state = job == null ? checks.state(subject) : job.state;
     if (job != null && state instanceof RestoreJobState.Succeeded done) {
       state = new RestoreJobState.Succeeded(done.uid(), done.data(), room(job));
     } else if (!readsFail) {
@@ -163,7 +193,7 @@ final class FakeRecovery {
     return new RecoveryState(
         readsFail ? new RestoreJobState.Unknown("the call timed out") : state,
         recovery == null ? null : candidate(recovery),
-        world.revision(),
+        Math.max(world.revision(), world.hasQuorum() ? revision : 0),
         nodes,
         ready,
         fencedVolumes.keySet().stream()
@@ -214,12 +244,13 @@ final class FakeRecovery {
   }
 
   boolean hasJobs() {
-    return !jobs.isEmpty();
+    return !jobs.isEmpty() || checks.hasJobs();
   }
 
   // ---- what moves by itself
 
   void tick() {
+    checks.tick();
     jobs.values().stream()
         .filter(job -> job.state instanceof RestoreJobState.Active)
         .forEach(job -> job.state = run(job));
@@ -258,7 +289,7 @@ final class FakeRecovery {
       return new RestoreJobState.Active(job.uid, null, "");
     }
     if (nextJobFails
-        || job.source.startsWith(BAD_SOURCE)
+        || job.asked.startsWith(BAD_SOURCE)
         || (survivor != null && survivor.damaged)) {
       nextJobFails = false;
       return new RestoreJobState.Failed(job.uid, Reason.DAMAGED, "the source is damaged");
@@ -273,11 +304,18 @@ final class FakeRecovery {
       return new RestoreJobState.Failed(
           job.uid, Reason.DATA_DIR_NOT_EMPTY, "it holds another restore");
     }
+    boolean isEmpty = job.asked.startsWith(EMPTY_SOURCE);
     RestoreJobState done =
         new RestoreJobState.Succeeded(
             job.uid,
             new RestoredData(
-                job.source, 42, null, "c-" + job.step.member(), "1s", null, restoredAncestors),
+                isEmpty ? "nothing: %s was empty".formatted(job.asked) : job.source,
+                isEmpty ? 1 : 42,
+                null,
+                "c-" + job.step.member(),
+                "1s",
+                null,
+                restoredAncestors),
             room(job));
     RestoreJobState result = recovers ? done : withBackups.apply(done);
     if (result instanceof RestoreJobState.Succeeded) {
@@ -368,13 +406,14 @@ final class FakeRecovery {
 
   void loseJobs() {
     jobs.clear();
+    checks.loseJobs();
   }
 
   // ---- what is done
 
   void create(Step.CreateJob step) {
-    boolean restores = step.request().isEmpty();
     RecoveryRecord recovery = kubernetes.clusterRecord.origin().recovery();
+    boolean restores = step.request().isEmpty() && recovery == null;
     boolean allAreRetired =
         !retired.isEmpty()
             && kubernetes.volumes.values().stream().allMatch(volume -> volume.identity == null)
@@ -392,6 +431,9 @@ final class FakeRecovery {
             step.member(),
             _ -> new Job(kubernetes.newUid(), step, source, world.now.plus(JOB_TIME)));
     if (job.template.isEmpty()) {
+      BootstrapSource asked = world.desired.restore();
+      job.asked =
+          restores ? source : step.request().isEmpty() && asked != null ? asked.settings() : "";
       job.template = world.desired.templates().https();
       boolean staysSmall =
           jobsAreSmall && !jobsIgnoreMembers && !placedAnywhere.contains(step.member());
@@ -402,6 +444,7 @@ final class FakeRecovery {
   }
 
   void delete(Step.DeleteJob step) {
+    checks.delete(step.member());
     Job job = jobs.remove(step.member());
     if (job != null
         && job.state instanceof RestoreJobState.Active active

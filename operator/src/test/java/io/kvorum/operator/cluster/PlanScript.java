@@ -259,7 +259,7 @@ final class PlanScript {
             !desired.containsKey("waitForNode"),
             5,
             Duration.ofMinutes(10)),
-        desired.get("restore"),
+        Optional.ofNullable(desired.get("restore")).map(FakeRecovery::source).orElse(null),
         desired.containsKey("upstream"),
         "pod",
         null,

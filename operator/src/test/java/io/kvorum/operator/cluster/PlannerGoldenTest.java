@@ -133,7 +133,9 @@ final class PlannerGoldenTest {
               "%4ds %s%n".formatted(Duration.between(start, world.now).toSeconds(), text));
         }
         RestoreRules.completion(new Situation(world.desired, observed), step, false)
-            .ifPresent(event -> transcript.append("      Event Restored — " + event + "\n"));
+            .ifPresent(event ->
+                transcript.append(
+                    "      Event %s — %s\n".formatted(event.reason().text(), event.message())));
         shown = waits ? text : "";
         if (step instanceof Step.Done) {
           return transcript.toString();

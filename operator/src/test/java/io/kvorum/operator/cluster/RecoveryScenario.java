@@ -427,6 +427,9 @@ final class RecoveryScenario {
               List.of(Objects.requireNonNull(recovery.data()).clusterID() + "-1/1/42/42");
         };
     world.restoreFrom("bucket");
+    if (backupOf == BackupOf.OLD_CLUSTER) {
+      deleteWhileItRestores();
+    }
     if (backupOf != BackupOf.NEW_CLUSTER) {
       faults.awaitHealthyVoters(step ->
           step instanceof Step.CreatePod
@@ -439,6 +442,17 @@ final class RecoveryScenario {
       world.decide(StorageSpec.ExistingVolumes.IGNORE);
     }
     faults.awaitHealthyVoters(Step.CreatePod.class::isInstance);
+  }
+
+  /// The restore's claim is left, and may be older than the retired ones.
+  private void deleteWhileItRestores() {
+    faults.awaitHealthyVoters(Step.CreateJob.class::isInstance);
+    world.tick(Duration.ofMinutes(1));
+    world.startOver(false);
+    world.recoveries.loseJobs();
+    assertThat(stepWith(StorageSpec.ExistingVolumes.ADOPT)).isInstanceOf(Step.Wait.class);
+    kubernetes.volumes.clear();
+    kubernetes.earlier.clear();
   }
 
   private Step stepWith(StorageSpec.ExistingVolumes policy) {

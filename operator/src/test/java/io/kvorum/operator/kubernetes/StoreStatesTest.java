@@ -25,6 +25,7 @@ import io.kvorum.operator.model.ClusterRecord.Replacement.Cause;
 import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.model.RestoreRecord;
+import io.kvorum.operator.model.SourceRecord;
 import io.kvorum.operator.objects.ClusterObjects;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.PodPolicy;
@@ -86,7 +87,14 @@ final class StoreStatesTest {
                 recovery,
                 recovery.copied(data, 9).at(RecoveryRecord.Stage.DONE),
                 null,
-                true),
+                true,
+                new SourceRecord(
+                    "hash",
+                    SourceRecord.Verdict.EMPTY,
+                    "nothing: /b was empty",
+                    TIME,
+                    true,
+                    new SourceRecord.Attempt("hash", restore.failure(), List.of("demo-1")))),
             new ClusterRecord.LastSeen(
                 3,
                 true,

@@ -19,6 +19,7 @@ import io.kvorum.operator.model.Obstacle;
 import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.recovery.EmptyStart;
 import io.kvorum.operator.standby.StandbyHealthRules;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
@@ -77,7 +78,11 @@ final class Conditions {
     Finding notable =
         notReady != null || cluster.isHibernated()
             ? notReady
-            : cluster.result().accountWarning(Reason.UNDECLARED_AUTH).orElse(null);
+            : cluster
+                .result()
+                .accountWarning(Reason.UNDECLARED_AUTH)
+                .or(() -> EmptyStart.note(cluster.situation()))
+                .orElse(null);
     list.add(
         ConditionType.READY,
         notReady == null,
@@ -316,6 +321,13 @@ final class Conditions {
           new Finding(
               Reason.AMBIGUOUS_CLUSTER,
               "clients cannot connect yet: the adopted volumes may come from different stores, so no Pod is in the client Service until the operator has checked them"));
+    } else if (cluster.clusterRecord().origin().keepsClientsOut()) {
+      list.add(
+          ConditionType.AVAILABLE,
+          false,
+          new Finding(
+              Reason.FORMING,
+              "clients cannot connect yet: spec.bootstrap.restore may have newer data than the adopted volumes"));
     } else if (StandbyHealthRules.rejectsReads(cluster.situation())) {
       list.add(
           ConditionType.AVAILABLE,

@@ -14,6 +14,8 @@ import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.model.Remediation;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.VolumeState;
+import io.kvorum.operator.recovery.ComparisonRules;
+import io.kvorum.operator.recovery.LateRestoreRules;
 import io.kvorum.operator.recovery.RecoveryRequests;
 import io.kvorum.operator.recovery.RestoreRules;
 import java.util.Comparator;
@@ -55,6 +57,8 @@ public record Stall(
         ? Optional.empty()
         : Stream.of(
                 RestoreRules.stall(s).map(Stall::of).stream(),
+                LateRestoreRules.stall(s).map(Stall::of).stream(),
+                ComparisonRules.stall(s).map(Stall::of).stream(),
                 mixedStores(s).stream(),
                 nothingLeft(s).stream(),
                 lostInSwitch(s).stream(),

@@ -24,6 +24,7 @@ import io.kvorum.operator.model.StoreAlarm;
 import io.kvorum.operator.model.VolumeState;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.recovery.RecoveryRequests;
+import io.kvorum.operator.recovery.RestoreRules;
 import io.kvorum.operator.standby.StandbyHealthRules;
 import java.time.Instant;
 import java.util.Comparator;
@@ -177,7 +178,9 @@ final class StallDetector {
           // Members that still run are adopted without a decision.
           case WAIT ->
               !observed.existingVolumes().isEmpty() && !observed.leftovers().earlier().members();
-          case ADOPT -> observed.leftovers().earlier().areSeveral();
+          case ADOPT ->
+              observed.leftovers().earlier().areSeveral()
+                  || RestoreRules.objectionToAdoption(cluster.situation()).isPresent();
           case IGNORE -> new Situation(settings.desired(), observed).hasVolumesWithoutRecord();
         };
     return ((undecided && observed.members().isEmpty())

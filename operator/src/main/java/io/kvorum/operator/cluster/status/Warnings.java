@@ -18,6 +18,7 @@ import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.RestoreRecord;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.PodTemplate;
+import io.kvorum.operator.recovery.LateRestoreRules;
 import io.kvorum.operator.standby.StandbyHealthRules;
 import java.util.List;
 import java.util.Optional;
@@ -168,6 +169,7 @@ final class Warnings {
         settings.restore() != null
             ? settings.restore().ifEmpty() == BootstrapSpec.IfEmpty.FAIL
                 && (used == null || !used.settings().startsWith(settings.bootstrapHash()))
+                && !LateRestoreRules.follows(cluster.situation())
             : settings.importFrom() != null
                 && used == null
                 && cluster
