@@ -1,7 +1,10 @@
 package io.kvorum.suite.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.grpc.StatusRuntimeException;
 import io.kvorum.suite.charts.Chart;
 import io.kvorum.suite.charts.KubernetesTools;
 import io.kvorum.suite.history.StoreClient;
@@ -56,6 +59,54 @@ final class HelmWaitIT {
   @Test
   void badValues_failWithTheCause() {
     assertFails("bad", "replicas: 1, " + INVALID);
+  }
+
+  /// Each rollback goes to a release without `tls` and `auth`.
+  @Test
+  void rollback_bringsTheStoreBack_andNeverOpensIt() {
+    deploy("back", "replicas: 1");
+    upgradeWithoutWaiting("replicas: 1");
+    kubernetes.awaitSettled("back", 1, ClusterFixture.SETTLES);
+
+    upgradeWithoutWaiting(
+        "replicas: 1, auth: {enabled: true}, tls: {client: {source: Operator}}, image: {repository: example.org/typo}");
+    Kubernetes.await(
+        "the only member is down",
+        ClusterFixture.SETTLES,
+        () -> kubernetes.pod("back-1").at("/spec/containers/0/image").asText().contains("typo"));
+    assertThat(rollBack().at("/access/clientTLS/source").asText()).isEqualTo("None");
+
+    deploy("back", "replicas: 1, auth: {enabled: true}");
+    JsonNode status = rollBack();
+    assertThat(status.path("warnings").toString()).contains("add auth: {enabled: true}");
+    assertThat(kubernetes.kubectl("get", "secrets")).contains("back-root");
+    try (var client = new StoreClient(kubernetes.service("back"))) {
+      assertThatThrownBy(() -> client.put("open", "yes"))
+          .isInstanceOf(StatusRuntimeException.class)
+          .hasMessageContaining("user name is empty");
+    }
+  }
+
+  private void upgradeWithoutWaiting(String spec) {
+    Kubernetes.mustSucceed(
+        kubernetes
+            .helm("upgrade", "back", Chart.CLUSTER.directory().toString(), "--values=-")
+            .with("--namespace=" + kubernetes.namespace()),
+        "spec: {%s}".formatted(spec));
+  }
+
+  /// Returns the cluster's status.
+  private JsonNode rollBack() {
+    Program.Result result =
+        kubernetes
+            .helm("rollback", "back", "2", "--wait", "--namespace=" + kubernetes.namespace())
+            .with("--timeout=" + ClusterFixture.SETTLES.toSeconds() + "s")
+            .run(ClusterFixture.SETTLES.plus(Kubernetes.COMMAND_BOUND));
+    assertThat(result.exitCode()).as(result.errors()).isZero();
+    JsonNode cluster = kubernetes.storeCluster("back");
+    assertThat(cluster.path("spec").has("auth")).isFalse();
+    assertThat(kubernetes.isSettled("back", 1)).as("%s", cluster).isTrue();
+    return cluster.path("status");
   }
 
   private void assertServes() {

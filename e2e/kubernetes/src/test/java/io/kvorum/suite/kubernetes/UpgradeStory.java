@@ -23,14 +23,17 @@ final class UpgradeStory implements AutoCloseable {
   private final OperatorRelease operator;
   private final ProductionRelease orders;
   private final ParentRelease parent;
+  private final SilentClusters silent;
   private final CheckoutApplication application;
 
   /// Installs the last release, and starts the application.
-  UpgradeStory(Kubernetes shop, ParentRelease parent, Release last, Release next)
+  UpgradeStory(
+      Kubernetes shop, ParentRelease parent, SilentClusters silent, Release last, Release next)
       throws IOException {
     this.last = last;
     this.next = next;
     this.parent = parent;
+    this.silent = silent;
     this.operator = new OperatorRelease(shop);
     this.orders = new ProductionRelease(shop, last, operator::applyCrds);
     step("install the last release", this::install);
@@ -46,19 +49,21 @@ final class UpgradeStory implements AutoCloseable {
     stepUnderLoad("verify a backup of the new members", () -> orders.backUp("Verified"));
     stepUnderLoad("roll back the members", () -> changeVersion(next, last, List.of()));
     stepWithoutRestarts("roll back the operator, and back up", this::rollBackOperator);
-    stepWithoutRestarts("upgrade the operator with its CRDs", () -> operator.upgrade(next));
+    stepWithoutRestarts("upgrade the operator with its CRDs", this::upgradeOperatorAgain);
     step("create everything again from the old files", this::createAgain);
   }
 
   private void install() throws IOException {
     operator.install(last);
     parent.install(last);
+    silent.createOpen();
     orders.install();
   }
 
   private void upgradeOperator() {
     operator.upgradeWithoutCrds(next);
     orders.backUp("Full");
+    silent.assertOpenAndWarned();
   }
 
   private void restore() {
@@ -77,6 +82,7 @@ final class UpgradeStory implements AutoCloseable {
     operator.applyCrds();
     parent.upgrade(next);
     orders.upgradeChart(next);
+    silent.createClosed(last);
   }
 
   /// The manual pins the feature level, which keeps the way back open.
@@ -104,6 +110,14 @@ final class UpgradeStory implements AutoCloseable {
   private void rollBackOperator() {
     operator.rollBack(last);
     orders.backUp("Delta");
+    silent.assertClosedAndLeftAlone();
+    silent.assertOpen();
+  }
+
+  private void upgradeOperatorAgain() {
+    operator.upgrade(next);
+    silent.assertClosedAndHealthy();
+    silent.assertOpenAndWarned();
   }
 
   /// The new operator's Job restores the volume from which an old member starts.

@@ -32,7 +32,12 @@ final class UpgradeStoryIT {
         var shop = kubernetes.withNamespace("shop")) {
       kubernetes.addImagesOf(last);
       try (var story =
-          new UpgradeStory(shop, new ParentRelease(kubernetes, directory), last, next)) {
+          new UpgradeStory(
+              shop,
+              new ParentRelease(kubernetes, directory),
+              new SilentClusters(kubernetes),
+              last,
+              next)) {
         story.follow();
       }
     }
