@@ -232,3 +232,4 @@ nav:
           - decisions/0020-one-writer-per-timeline.md
           - decisions/0021-the-store-records-its-ancestry.md
           - decisions/0022-members-compare-their-lineage.md
+          - decisions/0023-closed-by-default.md
