@@ -15,10 +15,13 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreState;
+import io.kvorum.operator.members.PodMapper;
 import io.kvorum.operator.objects.MemberArguments;
+import io.kvorum.testkit.Seeds;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,10 +34,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class SilentSpecTest {
   private static final String SILENCE = "tls: {client: null}";
   private static final String CLOSE = "tls: {client: {source: Operator}}";
+  private static final Duration ROUND = Duration.ofSeconds(5);
   private static final Duration A_WHILE = Duration.ofMinutes(4);
 
   @AutoClose private final FakeMembers members = new FakeMembers();
-  @AutoClose private final RealLoops loops = new RealLoops(members);
+  @AutoClose private RealLoops loops = new RealLoops(members);
 
   private void create(String client) {
     loops.api.create(
@@ -188,5 +192,64 @@ final class SilentSpecTest {
     assertThat(isClosed()).isTrue();
     assertThat(loops.api.list(PersistentVolumeClaim.class).getFirst().getMetadata().toString())
         .contains("\"source\":\"Operator\"");
+  }
+
+  /// No spec says None after the start, so a store that has served with TLS must never get a Pod
+  /// without it. One that never had a source must never get a Pod with it.
+  @Test
+  void anyRevertsCrashesAndLosses_neitherOpenNorCloseAStoreInSilence() {
+    Seeds.forEach(
+        10,
+        random -> {
+          loops.close();
+          loops = new RealLoops(members);
+          loops.mayStall = true;
+          followMistakes(random);
+        });
+  }
+
+  private void followMistakes(RandomGenerator random) {
+    boolean mustBeClosed = random.nextInt(3) == 0;
+    if (mustBeClosed) {
+      create("");
+    } else {
+      formOpen();
+      forgetAccess();
+    }
+    boolean mayBeClosed = mustBeClosed;
+    for (int turn = 0; turn < 12; turn++) {
+      switch (random.nextInt(8)) {
+        case 0 -> {
+          loops.edit(CLOSE);
+          mayBeClosed = true;
+        }
+        case 1, 2 -> loops.edit(SILENCE);
+        case 3 -> loops.hasNodes = !loops.hasNodes;
+        case 4 -> loops.restartOperator();
+        case 5 -> loops.api.deleteAll(Pod.class);
+        case 6 -> loseRecordAndStatus();
+        default -> {
+          // The operator needs a moment to tell the volume.
+          mustBeClosed |= servesWithTls();
+          loops.runFor(ROUND.multipliedBy(mustBeClosed ? 3 : 0));
+          uninstall();
+          create("");
+        }
+      }
+      for (int round = 1 + random.nextInt(12); round > 0; round--) {
+        mustBeClosed |= servesWithTls();
+        loops.runFor(ROUND);
+        for (Pod pod : loops.api.list(Pod.class)) {
+          assertThat(MemberArguments.asksClientsForCertificates(pod))
+              .as("whether %s is closed in turn %d", pod.getMetadata().getName(), turn)
+              .isIn(mustBeClosed, mayBeClosed);
+        }
+      }
+    }
+  }
+
+  private boolean servesWithTls() {
+    return loops.api.list(Pod.class).stream()
+        .anyMatch(pod -> PodMapper.isReady(pod) && MemberArguments.asksClientsForCertificates(pod));
   }
 }
