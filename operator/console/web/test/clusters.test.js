@@ -37,7 +37,7 @@ test("the list leads to a cluster with its members, plots and backups", async (t
   const leader = await until("the status names a leader", () => get("kvc/shown").status.leader);
   await card(page, leader).getByText("Leader", { exact: true }).waitFor();
   await page.see("Up to date");
-  await page.see(new RegExp(`^https?://shown.*\\.${NAMESPACE}\\.svc:2379$`), ".access");
+  await page.see(new RegExp(`^https://shown.*\\.${NAMESPACE}\\.svc:2379$`), ".access");
   await page.see(/^node-\d|\/ node-\d/, ".members");
   await page.locator(".plots canvas").first().waitFor();
   await page.see("Size, of a quota of");

@@ -58,6 +58,14 @@ final class UserClient implements AutoCloseable {
     loggedIn = channel;
   }
 
+  /// An application with the certificate that a cluster has for it by default.
+  static UserClient ofApplication(Kubernetes kubernetes, String cluster, String address)
+      throws IOException {
+    var secret = new TreeMap<>(secret(kubernetes, cluster + "-client-app"));
+    secret.put("endpoints", "https://%s-client:%d".formatted(cluster, Kubernetes.CLIENT_PORT));
+    return new UserClient(secret, address);
+  }
+
   /// A Secret's content; empty if it does not exist.
   static Map<String, String> secret(Kubernetes kubernetes, String name) {
     var data = new TreeMap<String, String>();

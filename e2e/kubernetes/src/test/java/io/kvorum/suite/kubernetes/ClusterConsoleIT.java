@@ -8,7 +8,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/// The console with a kubeconfig, and as the chart deploys it. See `clusters.test.js`.
+/// The console with a kubeconfig, and as the chart deploys it. The values are silent about TLS, so
+/// the chart's console starts before it can know that it needs a certificate. See
+/// `clusters.test.js`.
 @ExtendWith(SharedKubernetes.class)
 @Tag("kubernetes")
 final class ClusterConsoleIT {
@@ -17,7 +19,7 @@ final class ClusterConsoleIT {
     String values =
         """
         name: shown
-        spec: {tls: {client: {source: Operator}}, storage: {size: 1Gi, retention: {whenDeleted: Delete}}}
+        spec: {storage: {size: 1Gi, retention: {whenDeleted: Delete}}}
         auth: {enabled: true}
         users: {team: {permissions: [{prefix: /team/}]}}
         console: {enabled: true}

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.suite.charts.Chart;
 import io.kvorum.suite.charts.KubernetesTools;
-import io.kvorum.suite.history.StoreClient;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
@@ -96,7 +95,7 @@ final class UpIT {
 
   /// A start in the foreground replaces what the killed one left and goes on with its data; Ctrl-C
   /// ends all of it.
-  private static void interrupted(LocalKubernetes kubernetes, List<Long> left) {
+  private static void interrupted(LocalKubernetes kubernetes, List<Long> left) throws IOException {
     try (Program up = kubernetes.up().start()) {
       up.awaitLine("Press Ctrl-C to stop", BOUND);
       assertThat(up.output())
@@ -112,17 +111,15 @@ final class UpIT {
     kubernetes.awaitNothingRuns();
   }
 
+  /// Writes as the tour does.
   private static void put(LocalKubernetes kubernetes) {
-    try (var client = new StoreClient(kubernetes.service("demo"), BOUND)) {
-      client.put("kept", "value");
-    }
+    Kubernetes.mustSucceed(kubernetes.plugin("ctl").with("--", "put", "kept", "value"));
   }
 
-  private static void assertIsThere(LocalKubernetes kubernetes) {
+  private static void assertIsThere(LocalKubernetes kubernetes) throws IOException {
     for (String endpoint : kubernetes.awaitEndpoints("demo", 3)) {
-      try (var client = new StoreClient(endpoint, BOUND)) {
-        assertThat(client.get("kept", false).getKvs(0).getValue().toStringUtf8())
-            .isEqualTo("value");
+      try (var client = UserClient.ofApplication(kubernetes, "demo", endpoint)) {
+        assertThat(client.get("kept")).isEqualTo("value");
       }
     }
   }

@@ -1,17 +1,26 @@
 package io.kvorum.localkube.demo;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.kvorum.localkube.json.Json;
 import io.kvorum.node.client.ChannelFactory;
 import io.kvorum.node.client.ClientEndpoint;
+import io.kvorum.node.client.ClientTls;
+import io.kvorum.node.net.tls.Pem;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.mvcc.KeyValue;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslProvider;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.util.Base64;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -30,9 +39,25 @@ final class DemoClient implements AutoCloseable {
   private final ManagedChannel channel;
   private final KVGrpc.KVBlockingStub keys;
 
-  DemoClient(String address, int port) {
-    this.channel = CHANNELS.connect(new ClientEndpoint(address, port), null, "");
+  DemoClient(String address, int port, SslContext tls) {
+    // The members' certificate is valid for localhost.
+    this.channel = CHANNELS.connect(new ClientEndpoint(address, port), tls, "localhost");
     this.keys = KVGrpc.newBlockingStub(channel);
+  }
+
+  /// TLS with the files of a cluster's Secret for applications.
+  static SslContext tls(JsonNode secret) throws IOException, GeneralSecurityException {
+    return new ClientTls(
+            ClientTls.Verification.AS_ETCD,
+            Pem.certificates(file(secret, "ca.crt")),
+            Pem.certificates(file(secret, "tls.crt")),
+            Pem.privateKey(file(secret, "tls.key")))
+        .context(SslProvider.JDK);
+  }
+
+  private static String file(JsonNode secret, String key) {
+    return new String(
+        Base64.getDecoder().decode(Json.text(secret, "data", key)), StandardCharsets.UTF_8);
   }
 
   private interface Call<T> {

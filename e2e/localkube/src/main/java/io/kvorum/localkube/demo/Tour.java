@@ -2,13 +2,16 @@ package io.kvorum.localkube.demo;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.localkube.api.ApiClient;
 import io.kvorum.localkube.cluster.LocalKube;
 import io.kvorum.localkube.fault.Faults;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.up.Installation;
 import io.kvorum.localkube.up.StartupProgress;
+import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,6 +33,7 @@ final class Tour {
   private static final String CLUSTER =
       "/apis/kvorum.io/v1beta1/namespaces/default/storeclusters/demo";
   private static final String NAMESPACE = "default";
+  private static final String SECRET = "demo-client-app";
 
   /// A step that takes longer than this has failed.
   private static final Duration BOUND = Duration.ofMinutes(4);
@@ -190,14 +194,28 @@ final class Tour {
   }
 
   private List<DemoClient> clients() throws StepFailedException {
+    SslContext tls = tls();
     var clients = new ArrayList<DemoClient>();
     for (JsonNode pod : installation.members(cluster())) {
-      clients.add(new DemoClient(Json.text(pod, "status", "podIP"), CLIENT_PORT));
+      clients.add(new DemoClient(Json.text(pod, "status", "podIP"), CLIENT_PORT, tls));
     }
     if (clients.isEmpty()) {
       throw new StepFailedException("the cluster has no members");
     }
     return clients;
+  }
+
+  private SslContext tls() throws StepFailedException {
+    ObjectNode secret =
+        kubernetes
+            .api()
+            .get(ApiClient.path("secrets", NAMESPACE, SECRET))
+            .orElseThrow(() -> new StepFailedException("there is no Secret " + SECRET));
+    try {
+      return DemoClient.tls(secret);
+    } catch (IOException | GeneralSecurityException e) {
+      throw new StepFailedException("cannot use the Secret " + SECRET + ": " + e.getMessage());
+    }
   }
 
   /// Prints the duration of each step.

@@ -22,7 +22,7 @@ final class NextSteps {
         text.append(commands(Json.name(cluster), address.get() + CLIENT_PORT, members));
       }
     }
-    text.append("\nThen try a cluster for production, with three zones, TLS and backups:\n");
+    text.append("\nThen try a cluster for production, with three zones, passwords and backups:\n");
     return text.append("  docs/run/production.md\n").toString();
   }
 
@@ -31,7 +31,7 @@ final class NextSteps {
 
     The Service %1$s-client is at %2$s. Try next:
       kubectl get kvc,pods -o wide
-      ./kvorum ctl --endpoints=%2$s put greeting hello
+      kubectl kvorum ctl --cluster %1$s -- put greeting hello
       kubectl scale kvc/%1$s --replicas=%3$d
       ./kvorum localkube fault kill %4$s
       kubectl kvorum status %1$s
