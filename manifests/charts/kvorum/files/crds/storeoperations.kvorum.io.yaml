@@ -508,6 +508,15 @@ spec:
               restore:
                 description: Parameters for type Restore.
                 properties:
+                  accounts:
+                    description: 'Newest takes the users and roles from the newest
+                      backup, so that no revoked access comes back. Old takes them
+                      from the restored state, which undoes a bad change of users.
+                      Default: Newest.'
+                    enum:
+                    - Newest
+                    - Old
+                    type: string
                   at:
                     description: 'The state to restore. Default: that of backupRef,
                       or the newest backup.'

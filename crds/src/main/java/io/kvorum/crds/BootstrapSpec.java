@@ -23,10 +23,19 @@ public record BootstrapSpec(
             "Starts the cluster as a standby of a running etcd or Kvorum. It follows that source, and takes no writes until a StoreOperation of type CutOver.")
         @Nullable Import importFrom) {
 
+  static final String ACCOUNTS =
+      "Newest takes the users and roles from the newest backup, so that no revoked access comes back. Old takes them from the restored state, which undoes a bad change of users. Default: Newest.";
+
   /// What a restore does if there is no backup.
   public enum IfEmpty implements ApiName {
     FAIL,
     START_EMPTY
+  }
+
+  /// Which users and roles a restore gives the store.
+  public enum Accounts implements ApiName {
+    NEWEST,
+    OLD
   }
 
   /// A running store, and the means to read it.
@@ -112,6 +121,7 @@ public record BootstrapSpec(
           @JsonPropertyDescription(
               "Keeps clients from trusting what they cached before the restore. The revision starts this far above all backups in the destination, and all earlier ones count as compacted. So a watch that resumes fails, and its client reads the keys again. 0 turns that off, and keeps the history. A cluster that starts empty begins at revision 1.")
           Long bumpRevision,
+      @JsonPropertyDescription(ACCOUNTS) @Nullable Accounts accounts,
       @JsonPropertyDescription("Customizes the Job that restores. Default: as in backupRef.")
           @Nullable JobSpec job) {}
 

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonClassDescription;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.kubernetes.api.model.Condition;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,25 @@ public record StoreBackupScheduleStatus(
         @Nullable Instant nextBackupTime,
     @JsonPropertyDescription("Time at which the next verification is due.")
         @Nullable Instant nextVerificationTime) {
+
+  /// The same status with more warnings.
+  public StoreBackupScheduleStatus withWarnings(List<Finding> more) {
+    var all = new ArrayList<Finding>(warnings == null ? List.of() : warnings);
+    all.addAll(more);
+    return new StoreBackupScheduleStatus(
+        observedGeneration,
+        conditions,
+        all.isEmpty() ? null : List.copyOf(all),
+        clusterID,
+        lastBackup,
+        verified,
+        oldestRevision,
+        oldestTime,
+        unarchivedRevisions,
+        nextBackupTime,
+        nextVerificationTime);
+  }
+
   /// A state of the store that can be restored.
   @ApiType
   public record Point(

@@ -187,6 +187,7 @@ public record StoreOperationSpec(
           @JsonPropertyDescription(
               "Copies spec.bootstrap.importFrom again. The cluster is a standby afterwards.")
           Boolean reimport,
+      @JsonPropertyDescription(BootstrapSpec.ACCOUNTS) BootstrapSpec.@Nullable Accounts accounts,
       @JsonPropertyDescription("Customizes the Job that restores.") @Nullable JobSpec job)
       implements Parameters {}
 

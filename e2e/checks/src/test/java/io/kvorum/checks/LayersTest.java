@@ -68,6 +68,7 @@ final class LayersTest {
           "BackupReconciler",
           "ScheduleReconciler",
           "BackupObjects",
+          "FormerPlaces",
           "AccountCalls",
           "ClusterAccounts",
           "UserSecret",

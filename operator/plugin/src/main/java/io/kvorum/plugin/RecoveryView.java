@@ -208,6 +208,7 @@ record RecoveryView(
             null,
             BootstrapSpec.IfEmpty.FAIL,
             Api.DEFAULT_BUMP,
+            null,
             schedule.getSpec().job());
     var patch = JSON.createArrayNode();
     ObjectNode metadata = patch.addObject().put("op", "add").put("path", "/metadata");

@@ -103,6 +103,11 @@ final class RestoreCommand extends OperationCommand {
   @Nullable String fromClusterId;
 
   @Option(
+      names = "--old-accounts",
+      description = "Take the users and roles back too. Access that was revoked since returns.")
+  boolean oldAccounts;
+
+  @Option(
       names = {"-y", "--yes"},
       description = "Do not ask. A script needs this.")
   boolean yes;
@@ -130,7 +135,7 @@ final class RestoreCommand extends OperationCommand {
     RestorePoint point = point(cluster);
     String title = api.namespace() + "/" + PluginClient.name(cluster);
     boolean hasAuditLog = ClusterSettings.of(cluster, PodPolicy.DEFAULT).hasAuditLog();
-    var view = new RestoreView(title, id, point, lost(cluster, point), hasAuditLog);
+    var view = new RestoreView(title, id, point, lost(cluster, point), hasAuditLog, oldAccounts);
     messages().println(view.text(Instant.now()));
     StoreOperation wanted = operation(cluster, id, point);
     if (dryRun) {
@@ -255,6 +260,7 @@ final class RestoreCommand extends OperationCommand {
             isNewest ? new BootstrapSpec.At(point.revision(), null) : source.at(),
             source.claim,
             false,
+            oldAccounts ? BootstrapSpec.Accounts.OLD : null,
             null);
     return operation(
         cluster, "restore", StoreOperationSpec.of(reference(cluster, null), restore, TTL_SECONDS));
@@ -291,9 +297,12 @@ final class RestoreCommand extends OperationCommand {
     for (HasMetadata claim : claims) {
       messages()
           .println(
-              "To undo this, run: kubectl kvorum restore %s -n %s --claim %s"
+              "To undo this, run: kubectl kvorum restore %s -n %s --claim %s%s"
                   .formatted(
-                      PluginClient.name(cluster), api.namespace(), PluginClient.name(claim)));
+                      PluginClient.name(cluster),
+                      api.namespace(),
+                      PluginClient.name(claim),
+                      oldAccounts ? " --old-accounts" : ""));
     }
   }
 }

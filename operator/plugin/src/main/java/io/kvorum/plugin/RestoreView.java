@@ -15,7 +15,12 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param cluster its namespace and name
 record RestoreView(
-    String cluster, String clusterId, RestorePoint point, LostWrites lost, boolean hasAuditLog) {
+    String cluster,
+    String clusterId,
+    RestorePoint point,
+    LostWrites lost,
+    boolean hasAuditLog,
+    boolean oldAccounts) {
 
   String text(Instant now) {
     var lines = new ArrayList<String>();
@@ -24,7 +29,9 @@ record RestoreView(
     point.warnings().forEach(warning -> lines.add("Warning: " + warning));
     lines.add("");
     lines.add(
-        "Users and roles that no StoreUser declares are restored too, even if you have revoked them since.");
+        oldAccounts
+            ? "Users and roles that no StoreUser declares go back too, even if you have revoked them since."
+            : "Users and roles do not go back: you get those of the newest backup. To undo a change of them, add --old-accounts.");
     lines.add(
         "Clients wait about as long as a Pod needs to start. Then watchers must list their keys again.");
     lines.add(

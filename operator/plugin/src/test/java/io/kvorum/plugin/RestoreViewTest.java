@@ -81,7 +81,7 @@ final class RestoreViewTest {
   private static String text(LostWrites lost) {
     var point =
         new RestorePoint("the backups of StoreBackupSchedule demo", null, THEN, true, List.of());
-    return new RestoreView("default/demo", "8d3f1c5a9b27e604", point, lost, true)
+    return new RestoreView("default/demo", "8d3f1c5a9b27e604", point, lost, true, false)
             .text(THEN.plusSeconds(720))
         + "\n";
   }

@@ -24,6 +24,10 @@ final class BackupJobs {
     this.source = source;
   }
 
+  ClusterSettings settings() {
+    return settings;
+  }
+
   /// The Job of a StoreBackup. With its UID as the ID, a second Job finds the first one's backup.
   CtlJob backup(StoreBackup backup, Optional<ScheduleSettings> schedule) {
     StoreBackupSpec spec = backup.getSpec();
@@ -34,9 +38,7 @@ final class BackupJobs {
     job.flag("id", backup.getMetadata().getUid());
     job.flag("work-dir", CtlJob.WORK_DIR);
     job.flag("writer", settings.uid());
-    Optional.ofNullable(source.restoredFrom())
-        .map(RestoredData::ancestors)
-        .ifPresent(ancestors -> job.flag("ancestors", String.join(",", ancestors)));
+    addAncestors(job);
     job.flag("delta", type == BackupType.DELTA ? true : null);
     // Only a schedule comes back for the history that is held.
     job.flag(
@@ -81,6 +83,27 @@ final class BackupJobs {
     CtlJob job = job(schedule.run(BackupType.FULL), List.of("backup", "release"));
     job.connect(source.members(), source.clusterId());
     return job;
+  }
+
+  /// Ends the hold for a place that the cluster has left, and records there where it is saved now.
+  CtlJob leave(BackupPlaces.Place place, ScheduleSettings schedule) {
+    var job =
+        new CtlJob(
+            settings, place.job(), List.of("backup", "release", CtlJob.uri(place.destination())));
+    job.reach(place.destination());
+    job.connect(source.members(), source.clusterId());
+    job.flag("continued-at", schedule.location());
+    job.flag("writer", settings.uid());
+    if (schedule.spec().purpose() != StoreBackupScheduleSpec.Purpose.DRILL) {
+      addAncestors(job);
+    }
+    return job;
+  }
+
+  private void addAncestors(CtlJob job) {
+    Optional.ofNullable(source.restoredFrom())
+        .map(RestoredData::ancestors)
+        .ifPresent(ancestors -> job.flag("ancestors", String.join(",", ancestors)));
   }
 
   private CtlJob job(StoreBackupSpec spec, List<String> words) {

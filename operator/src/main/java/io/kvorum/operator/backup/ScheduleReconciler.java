@@ -55,6 +55,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -73,7 +74,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
   /// Bounds how late the schedule notices a new revision or a jump of the clock.
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(30);
 
-  private static final Duration WHILE_CLUSTER_IS_AWAY = Duration.ofSeconds(5);
+  private static final Duration WHILE_WAITING = Duration.ofSeconds(5);
 
   private static final String STATUS_OF = "kvorum.io/status-of";
 
@@ -170,18 +171,27 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
     StoreBackupSchedule schedule = objects.setFinalizer(seen, deletesData(seen));
     var settings = new ScheduleSettings(schedule);
     BackupClusters.Found cluster = cluster(schedule);
+    List<StoreBackupSchedule> ofCluster = ofCluster(schedule);
+    var places = new FormerPlaces(client, events, clusters, cluster, schedule);
     var observed =
         new ObservedSchedule(
             clock.instant().truncatedTo(ChronoUnit.SECONDS),
             cluster.source(),
             cluster.revision(),
             runs(schedule),
-            rival(schedule, settings).orElse(null));
-    ScheduleDecision decision = perform(schedule, state, settings, observed, cluster.inherited());
+            rival(schedule, settings, ofCluster).orElse(null));
+    ScheduleDecision decision =
+        perform(schedule, state, settings, observed, cluster.inherited(), places.warnings());
     if (deletesData(schedule) && !hasOwnStatus(schedule, settings)) {
       signStatus(schedule, settings);
     }
-    Duration poll = observed.source().obstacle() == null ? POLL_INTERVAL : WHILE_CLUSTER_IS_AWAY;
+    Set<String> inUse =
+        ofCluster.stream()
+            .map(each -> CtlJob.location(each.getSpec().destination()))
+            .collect(Collectors.toSet());
+    boolean awaitsJob = places.advance(settings, decision.memory(), inUse, observed.now());
+    Duration poll =
+        observed.source().obstacle() == null && !awaitsJob ? POLL_INTERVAL : WHILE_WAITING;
     return Stream.concat(
             Stream.of(poll, settings.deltaInterval()),
             decision.wakeAt().map(time -> Duration.between(observed.now(), time)).stream())
@@ -193,7 +203,8 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
       @Nullable StoreState state,
       ScheduleSettings settings,
       ObservedSchedule observed,
-      MetadataSpec inherited) {
+      MetadataSpec inherited,
+      List<Finding> ofPlaces) {
     StoreBackupScheduleStatus before = schedule.getStatus();
     Optional<ScheduleState> memory = ScheduleState.of(state, schedule);
     ScheduleDecision decision = SchedulePlanner.next(settings, memory, observed);
@@ -210,7 +221,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
               next);
     }
     StoreBackupScheduleStatus status =
-        ScheduleStatusBuilder.of(settings, observed, decision, before);
+        ScheduleStatusBuilder.of(settings, observed, decision, before).withWarnings(ofPlaces);
     schedule.setStatus(status);
     StoreBackupSchedule saved =
         status.equals(before) ? schedule : client.resource(schedule).updateStatus();
@@ -218,7 +229,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
     tell(saved, before == null ? null : before.conditions(), status.conditions());
     List<Finding> told =
         Optional.ofNullable(before).map(StoreBackupScheduleStatus::warnings).orElse(List.of());
-    settings.warnings().stream()
+    Stream.concat(settings.warnings().stream(), ofPlaces.stream())
         .filter(warning -> !told.contains(warning))
         .forEach(warning -> events.record(saved, true, warning.reason(), warning.message()));
     decision.delete().forEach(name -> backups(schedule).withName(name).delete());
@@ -236,7 +247,8 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
         settings,
         new ObservedSchedule(
             observed.now(), observed.source(), observed.revision(), runs, observed.rival()),
-        inherited);
+        inherited,
+        ofPlaces);
   }
 
   /// Records an Event for each condition whose reason has changed, in the condition's words.
@@ -308,8 +320,11 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
 
   /// Of the schedules with one cluster and destination, the one that has backups there goes on, or
   /// else the oldest.
-  private Optional<String> rival(StoreBackupSchedule schedule, ScheduleSettings settings) {
-    return alike(schedule, settings)
+  private Optional<String> rival(
+      StoreBackupSchedule schedule,
+      ScheduleSettings settings,
+      List<StoreBackupSchedule> ofCluster) {
+    return alike(ofCluster, settings)
         .min(
             Comparator.comparing((StoreBackupSchedule each) -> covered(each, settings).isEmpty())
                 .thenComparing(BackupObjects.OLDEST_FIRST))
@@ -317,14 +332,20 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
         .filter(name -> !name.equals(schedule.getMetadata().getName()));
   }
 
-  private Stream<StoreBackupSchedule> alike(
-      StoreBackupSchedule schedule, ScheduleSettings settings) {
+  /// All schedules that save the cluster of this one.
+  private List<StoreBackupSchedule> ofCluster(StoreBackupSchedule schedule) {
     return Pages.list(
             client
                 .resources(StoreBackupSchedule.class)
                 .inNamespace(schedule.getMetadata().getNamespace()))
         .filter(
             each -> Objects.equals(each.getSpec().clusterRef(), schedule.getSpec().clusterRef()))
+        .toList();
+  }
+
+  private static Stream<StoreBackupSchedule> alike(
+      List<StoreBackupSchedule> ofCluster, ScheduleSettings settings) {
+    return ofCluster.stream()
         .filter(each -> CtlJob.location(each.getSpec().destination()).equals(settings.location()));
   }
 
@@ -398,7 +419,8 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
       return;
     }
     var settings = new ScheduleSettings(gone);
-    if (covered(gone, settings).isEmpty() || alike(gone, settings).findAny().isPresent()) {
+    if (covered(gone, settings).isEmpty()
+        || alike(ofCluster(gone), settings).findAny().isPresent()) {
       return;
     }
     BackupClusters.Found cluster = cluster(gone);

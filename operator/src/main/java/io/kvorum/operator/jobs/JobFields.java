@@ -24,6 +24,7 @@ public enum JobFields {
           new Advice("use a newer ctl", "set %1$sjob.image to a newer version"),
           new Advice("raise the memory limit", "$0 in %1$sjob.resources"),
           new Advice("\\(--cluster-id\\)", "(%1$sclusterID)"),
+          new Advice("set --old-accounts", "set %1$saccounts to Old"),
           new Advice("\\(--revision ", "(%1$sat.revision: "),
           new Advice(
               "--supersede=(\\S+) --supersede-by=([\\w-]+)",
@@ -72,7 +73,11 @@ public enum JobFields {
 
   /// A Job's message in terms of the fields. Advice that the owner cannot follow is left out.
   public String translate(String message) {
-    String text = message;
+    // A recovery asks an archive for the accounts only if it saves the survivor there.
+    String text =
+        this == RECOVERY
+            ? message.replace("set --old-accounts", "set " + path + "savePolicy to Never")
+            : message;
     for (Advice advice : ADVICE) {
       text = text.replaceAll(advice.regex(), advice.field().formatted(path, path + destination));
     }

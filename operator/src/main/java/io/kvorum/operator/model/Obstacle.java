@@ -42,6 +42,7 @@ public record Obstacle(Finding finding, boolean isPermanent) {
           // The data needs a decision.
           Reason.VOLUMES_EXIST,
           Reason.AMBIGUOUS_CLUSTER,
+          Reason.BACKUPS_MOVED,
           Reason.DATA_DIR_NOT_EMPTY,
           Reason.DATA_LOST,
           Reason.VOLUME_LOST,

@@ -182,6 +182,7 @@ public final class VolumeJobs {
       job.flag("time", restore.at().time());
     }
     bump(job, restore.bumpRevision());
+    job.flag("old-accounts", restore.accounts() == BootstrapSpec.Accounts.OLD ? true : null);
     return job;
   }
 
@@ -206,9 +207,7 @@ public final class VolumeJobs {
   /// The revision rises above the present one, whatever is written until the old members stop.
   private Draft inPlace(Step.CreateJob step, StoreOperationSpec.Restore asked) {
     Draft draft =
-        asked.claimName() != null
-            ? fromClaim(asked.claimName(), asked.job())
-            : fromBackups(step, asked);
+        asked.claimName() != null ? fromClaim(asked.claimName(), asked) : fromBackups(step, asked);
     if (draft instanceof Draft.Ready(CtlJob job)) {
       job.flag("writer", settings.uid());
       job.flag(
@@ -224,17 +223,27 @@ public final class VolumeJobs {
     return draft;
   }
 
-  private Draft fromClaim(String name, @Nullable JobSpec options) {
+  /// The claim has the accounts of its time, and the schedule's backups have the present ones.
+  private Draft fromClaim(String name, StoreOperationSpec.Restore asked) {
     HasMetadata claim = keptClaim(name).orElse(null);
     if (claim == null) {
       return new Draft.Impossible(notKept(name));
     }
-    return new Draft.Ready(
+    Optional<StoreBackupScheduleSpec> schedule =
+        asked.accounts() == BootstrapSpec.Accounts.OLD
+            ? Optional.empty()
+            : schedules(client, settings.naming()).stream().findFirst().map(each -> each.getSpec());
+    CtlJob job =
         fromVolume(
             name,
-            options,
+            schedule.filter(_ -> asked.job() == null).map(each -> each.job()).orElse(asked.job()),
             claim.getMetadata().getLabels().get(Labels.FORMER_CLUSTER_ID),
-            Api.DEFAULT_BUMP));
+            Api.DEFAULT_BUMP);
+    schedule.ifPresent(each -> {
+      job.flag("accounts-from", CtlJob.uri(each.destination()));
+      job.reach(each.destination());
+    });
+    return new Draft.Ready(job);
   }
 
   /// The claim with this name, if a restore may start from it.
@@ -287,6 +296,7 @@ public final class VolumeJobs {
                 asked.at(),
                 BootstrapSpec.IfEmpty.FAIL,
                 Api.DEFAULT_BUMP,
+                asked.accounts(),
                 schedule
                     .filter(_ -> asked.job() == null)
                     .map(each -> each.getSpec().job())

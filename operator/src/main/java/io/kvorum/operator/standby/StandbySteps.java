@@ -221,7 +221,7 @@ public final class StandbySteps {
         StoreOperationSpec.of(
             new ObjectRef(settings.naming().cluster()),
             new StoreOperationSpec.Restore(
-                step.clusterId(), null, null, null, null, null, true, null),
+                step.clusterId(), null, null, null, null, null, true, null, null),
             (int) step.ttl().toSeconds()));
     return operation;
   }

@@ -184,11 +184,19 @@ final class BackupWorld implements AutoCloseable {
   }
 
   void replace(HasMetadata object, String path, String json) {
+    patch(object, "replace", path, json);
+  }
+
+  void add(HasMetadata object, String path, String json) {
+    patch(object, "add", path, json);
+  }
+
+  private void patch(HasMetadata object, String op, String path, String json) {
     client
         .resource(object)
         .patch(
             PatchContext.of(PatchType.JSON),
-            "[{\"op\": \"replace\", \"path\": \"%s\", \"value\": %s}]".formatted(path, json));
+            "[{\"op\": \"%s\", \"path\": \"%s\", \"value\": %s}]".formatted(op, path, json));
   }
 
   /// Writes the copy of a status as the backup's author can.

@@ -15,6 +15,8 @@ final class JobFieldsTest {
           """
           RESTORE  | s3://a holds several clusters; choose a cluster ID (--cluster-id): c1, c2 | s3://a holds several clusters; choose a cluster ID (spec.bootstrap.restore.clusterID): c1, c2
           RESTORE  | the newest is 7 (--revision 7)                          | the newest is 7 (spec.bootstrap.restore.at.revision: 7)
+          IN_PLACE | x is missing; to restore the earlier users, set --old-accounts | x is missing; to restore the earlier users, set spec.restore.accounts to Old
+          RECOVERY | x is missing; to restore the earlier users, set --old-accounts | x is missing; to restore the earlier users, set spec.recoverQuorum.savePolicy to Never
           RESTORE  | x does not exist; `ctl backup list` shows them          | x does not exist
           RESTORE  | missing hash but --skip-hash-check=false: it was copied (then use --skip-hash-check) | missing hash: it was copied
           BACKUP   | cannot write to /w: full; choose another --work-dir     | cannot write to /w: full; choose another spec.job.workVolume

@@ -114,6 +114,12 @@ final class RecoveryStepsTest {
     assertThat(arguments(podOfJob())).contains("--bump-revision=" + bump);
   }
 
+  @Test
+  void restore_takesTheOldAccounts_ifTheSpecSaysSo() throws InterruptedException {
+    perform(BUCKET + ", accounts: Old", RESTORE);
+    assertThat(arguments(podOfJob())).contains("--old-accounts=true");
+  }
+
   /// The new member's volume may have no room for a backup beside the restored data.
   @ParameterizedTest
   @CsvSource({"WaitForFirstConsumer, 1", "Immediate, 0"})

@@ -20,6 +20,8 @@ public final class ArchiveException extends RuntimeException {
     DAMAGED("Damaged"),
     NO_BACKUP("NoBackup"),
     AMBIGUOUS_CLUSTER("AmbiguousCluster"),
+    /// The newest backups are in another destination.
+    BACKUPS_MOVED("BackupsMoved"),
     OUT_OF_RANGE("OutOfRange"),
     HASH_MISMATCH("HashMismatch"),
     STORE_UNAVAILABLE("StoreUnavailable"),

@@ -48,7 +48,7 @@ public record EtcdBuckets(
   static final String AUTH_ROLES = "authRoles";
   static final String AUTH_USERS = "authUsers";
   static final byte[] ON = {1};
-  private static final byte[] OFF = {0};
+  static final byte[] OFF = {0};
 
   /// Returns all buckets, sorted by name.
   public List<BoltBucket> all() {

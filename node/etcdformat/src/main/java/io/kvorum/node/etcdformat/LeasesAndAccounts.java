@@ -2,6 +2,7 @@ package io.kvorum.node.etcdformat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.etcdformat.bolt.BoltEntries;
 import io.kvorum.node.etcdformat.bolt.BoltFile;
 import io.kvorum.node.proto.archive.BackupRow;
@@ -59,8 +60,7 @@ public record LeasesAndAccounts(List<BackupRow> rows) {
   public String accountsSha256() {
     MessageDigest digest = BackupFile.sha256();
     // Enabling auth does not raise the auth revision.
-    byte[] enabled = bucket(EtcdBuckets.AUTH).get(EtcdBuckets.utf8(EtcdBuckets.AUTH_ENABLED));
-    if (Arrays.equals(enabled, EtcdBuckets.ON)) {
+    if (isAuthEnabled()) {
       digest.update(EtcdBuckets.ON);
     }
     bucket(EtcdBuckets.AUTH_ROLES).values().forEach(digest::update);
@@ -74,6 +74,41 @@ public record LeasesAndAccounts(List<BackupRow> rows) {
       }
     }
     return HexFormat.of().formatHex(digest.digest());
+  }
+
+  public boolean isAuthEnabled() {
+    byte[] enabled = bucket(EtcdBuckets.AUTH).get(EtcdBuckets.utf8(EtcdBuckets.AUTH_ENABLED));
+    return Arrays.equals(enabled, EtcdBuckets.ON);
+  }
+
+  /// Whether the user root has the role root, without which etcd does not enable auth.
+  public boolean hasRoot() {
+    byte[] root = bucket(EtcdBuckets.AUTH_USERS).get(EtcdBuckets.utf8(Accounts.ROOT));
+    return root != null && AccountRows.user(root, 0).roles().contains(Accounts.ROOT);
+  }
+
+  /// These leases with other users and roles. Auth is on if it is in either, so no data is opened.
+  /// The auth revision is the highest, so no token that had become too old is accepted again.
+  public LeasesAndAccounts withAccountsOf(LeasesAndAccounts other, long otherAuthRevision) {
+    var all = new ArrayList<BackupRow>();
+    rows.stream().filter(row -> row.getBucket().equals(EtcdBuckets.LEASE)).forEach(all::add);
+    other.rows.stream()
+        .filter(row ->
+            List.of(EtcdBuckets.AUTH_ROLES, EtcdBuckets.AUTH_USERS).contains(row.getBucket()))
+        .forEach(all::add);
+    boolean isEnabled = isAuthEnabled() || other.isAuthEnabled();
+    long revision = Math.max(authRevision().orElse(1L), otherAuthRevision);
+    all.add(authRow(EtcdBuckets.AUTH_ENABLED, isEnabled ? EtcdBuckets.ON : EtcdBuckets.OFF));
+    all.add(authRow(EtcdBuckets.AUTH_REVISION, EtcdRows.number(revision)));
+    return new LeasesAndAccounts(all);
+  }
+
+  private static BackupRow authRow(String key, byte[] value) {
+    return BackupRow.newBuilder()
+        .setBucket(EtcdBuckets.AUTH)
+        .setKey(ByteString.copyFromUtf8(key))
+        .setValue(ByteString.copyFrom(value))
+        .build();
   }
 
   /// The auth revision, if one of the rows has it.

@@ -42,17 +42,23 @@ record ArchiveFlags(FlagValues values) {
   static final FlagSpec WRITER =
       FlagSpec.text("writer", "", "tells the cluster from its clones; each gets its own timeline");
 
+  static final FlagSpec SITE =
+      FlagSpec.text("site", "", "with --writer: a place that has one cluster at a time");
+
+  static final FlagSpec ANCESTORS =
+      FlagSpec.list(
+          "ancestors", "", "each restore's \"ancestor\", and the writer's former cluster IDs");
+
   static final List<FlagSpec> SAVING =
       List.of(
           WORK_DIR,
           EXPECT_CLUSTER_ID,
           FlagSpec.text("owner", "", "claim the cluster's directory; other owners are rejected"),
           WRITER,
-          FlagSpec.text("site", "", "with --writer: a place that has one cluster at a time"),
+          SITE,
           FlagSpec.toggle(
               "drill", "restores pass over this timeline, until a run has --drill=false"),
-          FlagSpec.list(
-              "ancestors", "", "each restore's \"ancestor\", and the writer's former cluster IDs"),
+          ANCESTORS,
           FlagSpec.list(
               "supersede", "", "give up each TIMELINE/SEQUENCE/REVISION, unless it has grown"),
           FlagSpec.text(

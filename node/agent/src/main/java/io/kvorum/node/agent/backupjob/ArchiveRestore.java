@@ -35,9 +35,13 @@ final class ArchiveRestore {
               FlagSpec.toggle(
                   "in-place",
                   "--cluster-id is the replaced cluster; check that it has the newest data"),
+              FlagSpec.toggle(
+                  "old-accounts", "take the users and roles back too; revoked access returns"),
               FlagSpec.toggle("from-data-dir", "SOURCE is the data directory of a stopped member"),
               ArchiveFlags.EXPECT_CLUSTER_ID,
               FlagSpec.text("save-to", "", "with --from-data-dir: first save it in this archive"),
+              FlagSpec.text(
+                  "accounts-from", "", "with --from-data-dir: the archive with the newest users"),
               FlagSpec.toggle(
                   "from-store", "SOURCE is the endpoints of a running store; creates a standby"),
               FlagSpec.number("max-bytes", "with --from-store: reject a larger store"),
@@ -69,7 +73,8 @@ final class ArchiveRestore {
                 restore old.etcd --from-data-dir --data-dir new.etcd
 
               The new store continues a billion revisions later, without the older history, so a
-              watch that resumes gets an error and misses no write.
+              watch that resumes gets an error and misses no write. Users and roles do not go back:
+              they are those of the cluster's newest backup.
 
               If an object is damaged, it fails and names the newest revision that it can restore.
               """);

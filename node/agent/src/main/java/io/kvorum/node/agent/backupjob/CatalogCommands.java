@@ -2,14 +2,18 @@ package io.kvorum.node.agent.backupjob;
 
 import io.kvorum.node.backup.catalog.ArchiveListing;
 import io.kvorum.node.backup.catalog.ArchiveSummary;
+import io.kvorum.node.backup.catalog.ArchiveWriter;
 import io.kvorum.node.backup.catalog.BackupName;
 import io.kvorum.node.backup.catalog.Catalog;
 import io.kvorum.node.backup.catalog.ClusterDirectory;
+import io.kvorum.node.backup.catalog.Continuation;
 import io.kvorum.node.backup.destination.Destination;
+import io.kvorum.node.backup.destination.DestinationException;
 import io.kvorum.node.backup.retention.Pruner;
 import io.kvorum.node.cli.command.Subcommand;
 import io.kvorum.node.cli.flags.FlagSpec;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -49,9 +53,19 @@ final class CatalogCommands {
               "backup release URI",
               "let the store stop keeping history for this archive",
               ArchiveRun.action(CatalogCommands::release),
-              ArchiveFlags.EXPECT_CLUSTER_ID)
+              ArchiveFlags.EXPECT_CLUSTER_ID,
+              FlagSpec.text(
+                  "continued-at", "", "also record in the archive where the backups go now"),
+              ArchiveFlags.WRITER,
+              ArchiveFlags.SITE,
+              ArchiveFlags.ANCESTORS)
           .withFlags(ArchiveFlags.COMMON)
-          .withDetails("Run it when you stop making deltas. No backup is deleted.");
+          .withDetails(
+              """
+              Run it when you stop making deltas. No backup is deleted. After a move to another
+              archive, add --continued-at, so that no restore takes the old backups for the newest.
+                backup release /backups --continued-at s3://backups/demo
+              """);
 
   private CatalogCommands() {}
 
@@ -130,16 +144,54 @@ final class CatalogCommands {
     try (Destination destination = run.flags().open(run.uri());
         RemoteMember store = FollowerChoice.choose(run)) {
       var directory = new ClusterDirectory(destination, store.origin().clusterID(), 1);
-      boolean held = !store.holds(directory).isEmpty();
-      if (held) {
-        store.hold(directory, 0, 0);
-      }
       var report = new ArchiveReport();
       report.put("clusterID", directory.clusterId());
-      report.say(
-          "The store %s history for deltas to %s"
-              .formatted(held ? "no longer keeps" : "was keeping no", directory.uri()));
+      String address = run.flags().values().text("continued-at");
+      // A hold's name lacks the endpoint, so a move that changes only that has the same hold.
+      if (!address.startsWith(run.uri() + " at ") && !address.equals(run.uri())) {
+        boolean held = !store.holds(directory).isEmpty();
+        if (held) {
+          store.hold(directory, 0, 0);
+        }
+        report.say(
+            "The store %s history for deltas to %s"
+                .formatted(held ? "no longer keeps" : "was keeping no", directory.uri()));
+      }
+      if (!address.isEmpty()) {
+        report.say(recordContinuation(run.flags(), directory, address));
+      }
       return report;
     }
+  }
+
+  private static String recordContinuation(
+      ArchiveFlags flags, ClusterDirectory directory, String address) {
+    Destination destination = directory.destination();
+    List<String> timelines;
+    try {
+      timelines =
+          Continuation.record(
+              new ArchiveListing(destination),
+              directory.clusterId(),
+              new ArchiveWriter(
+                  flags.values().text("writer"),
+                  flags.values().text("site"),
+                  ArchiveWriter.Purpose.UNSTATED,
+                  flags.values().list("ancestors"),
+                  List.of(),
+                  ""),
+              address,
+              Instant.now());
+    } catch (DestinationException e) {
+      if (e.kind() != DestinationException.Kind.NO_SUCH_BUCKET) {
+        throw e;
+      }
+      timelines = List.of();
+    }
+    return timelines.isEmpty()
+        ? "%s has no backups of this cluster, so nothing was recorded"
+            .formatted(destination.uri(""))
+        : "A restore of %s now stops, and names the new place"
+            .formatted(String.join(", ", timelines));
   }
 }

@@ -16,6 +16,7 @@ import io.kvorum.node.backup.catalog.Timeline;
 import io.kvorum.node.backup.destination.Destination;
 import io.kvorum.node.backup.destination.DestinationException;
 import io.kvorum.node.backup.restore.ChainTarget;
+import io.kvorum.node.backup.restore.MovedBackups;
 import io.kvorum.node.backup.restore.RestorePoint;
 import io.kvorum.node.backup.restore.Retrieval;
 import io.kvorum.node.backup.save.EpochHistory;
@@ -91,7 +92,7 @@ sealed interface RestoreSource extends AutoCloseable {
       reject(run, ARCHIVE_FLAGS, "an archive, not a data directory");
       return new FromDataDirectory(run, local(source));
     }
-    reject(run, List.of("save-to"), "--from-data-dir");
+    reject(run, List.of("save-to", "accounts-from"), "--from-data-dir");
     if (!run.flags().values().isSet("save-first")) {
       reject(run, List.of("expect-cluster-id"), "--from-data-dir or --save-first");
     }
@@ -101,7 +102,7 @@ sealed interface RestoreSource extends AutoCloseable {
     }
     if (!source.matches("(s3|azure|gs)://.*") && Files.isRegularFile(local(source))) {
       reject(run, ARCHIVE_FLAGS, "an archive, not one file");
-      return new FromFile(local(source));
+      return new FromFile(run, local(source));
     }
     return new FromArchive(run, point(run.flags()), run.flags().open(source));
   }
@@ -158,12 +159,21 @@ sealed interface RestoreSource extends AutoCloseable {
 
     @Override
     public Path fetch(ArchiveReport report) {
+      ArchiveListing listing;
       Catalog catalog;
       try {
-        catalog = catalog(report);
+        listing = listing();
+        catalog = catalog(listing, report);
       } catch (ArchiveException e) {
         return fetchObject(e, report);
       }
+      report.warn(
+          MovedBackups.check(
+              listing,
+              catalog,
+              run.flags().clusterId("cluster-id"),
+              point,
+              run.flags().backupName("backup")));
       var retrieval = new Retrieval(catalog, run.work(), run::progress);
       ChainTarget target;
       try {
@@ -175,7 +185,8 @@ sealed interface RestoreSource extends AutoCloseable {
       Retrieval.Retrieved retrieved = retrieval.retrieve(target);
       put(report, catalog, retrieved.route().all().getLast(), target);
       report.warn(retrieval.warnings());
-      return retrieved.file();
+      return new RestoredAccounts(run, report)
+          .ofTimeline(retrieved.file(), listing, catalog.timeline());
     }
 
     /// Only the archive knows which of a cluster's former IDs was in use at a time.
@@ -232,7 +243,7 @@ sealed interface RestoreSource extends AutoCloseable {
 
     @Override
     public void describe(long revision, ArchiveReport report) {
-      Catalog catalog = catalog(report);
+      Catalog catalog = catalog(listing(), report);
       var retrieval = new Retrieval(catalog, run.work(), run::progress);
       ChainTarget target = retrieval.findAgain(point, run.flags().backupName("backup"), revision);
       report.warn(retrieval.warnings());
@@ -260,10 +271,13 @@ sealed interface RestoreSource extends AutoCloseable {
       return run.flags().values().on("in-place");
     }
 
-    private Catalog catalog(ArchiveReport report) {
+    private ArchiveListing listing() {
       run.progress("listing " + uri());
+      return new ArchiveListing(destination);
+    }
+
+    private Catalog catalog(ArchiveListing listing, ArchiveReport report) {
       String wanted = run.flags().clusterId("cluster-id");
-      var listing = new ArchiveListing(destination);
       Catalog catalog =
           switch (point) {
             case RestorePoint.Newest _ when isInPlace() ->
@@ -304,7 +318,7 @@ sealed interface RestoreSource extends AutoCloseable {
   }
 
   /// A local file that etcd or Kvorum saved.
-  record FromFile(Path file) implements RestoreSource {
+  record FromFile(ArchiveRun run, Path file) implements RestoreSource {
 
     @Override
     public String uri() {
@@ -314,7 +328,7 @@ sealed interface RestoreSource extends AutoCloseable {
     @Override
     public Path fetch(ArchiveReport report) {
       report.put("uri", uri());
-      return file;
+      return new RestoredAccounts(run, report).ofFile(file, file.toString());
     }
 
     @Override
@@ -354,7 +368,7 @@ sealed interface RestoreSource extends AutoCloseable {
             : e;
       }
       report.put("uri", uri());
-      return file;
+      return new RestoredAccounts(run, report).ofFile(file, uri());
     }
 
     @Override
@@ -407,7 +421,9 @@ sealed interface RestoreSource extends AutoCloseable {
           report.say("Saved the member's data at " + uri);
         }
       }
-      return file;
+      String archive = run.flags().values().text("accounts-from");
+      return new RestoredAccounts(run, report)
+          .ofMember(file, archive.isEmpty() ? saveTo : archive, clusterId);
     }
 
     @Override

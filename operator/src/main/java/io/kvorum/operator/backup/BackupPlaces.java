@@ -1,0 +1,136 @@
+package io.kvorum.operator.backup;
+
+import io.kvorum.crds.BackupDestination;
+import io.kvorum.crds.BootstrapSpec;
+import io.kvorum.crds.JobSpec;
+import io.kvorum.crds.RestoredData;
+import io.kvorum.crds.StoreBackupStatus;
+import io.kvorum.operator.jobs.CtlJob;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The destinations that hold backups of one cluster, and do not know of a newer one. The record
+/// belongs to the cluster, so it outlasts a schedule. It is pure.
+///
+/// A place is *left* once no schedule of the cluster names it. It is told so after the next backup
+/// elsewhere, because until then its own data is the newest.
+public record BackupPlaces(List<Place> places) {
+
+  public static final BackupPlaces NONE = new BackupPlaces(List.of());
+
+  private static final Duration RETRY = Duration.ofMinutes(15);
+
+  /// Outlasts a weekend. A place that fails for longer is taken for gone.
+  static final Duration PATIENCE = Duration.ofDays(3);
+
+  /// A destination, and the means to reach it.
+  ///
+  /// @param startRevision up to it no client has written, so the cluster continues nothing
+  /// @param leftAt since when no schedule names it
+  public record Place(
+      BackupDestination destination,
+      @Nullable JobSpec job,
+      long startRevision,
+      @Nullable Instant leftAt,
+      @Nullable Failure failure) {
+
+    /// A place in which a schedule has saved a backup.
+    public Place(BackupDestination destination, @Nullable JobSpec job) {
+      this(destination, job, 1, null, null);
+    }
+
+    public String location() {
+      return CtlJob.location(destination);
+    }
+
+    private Place seen(boolean isInUse, Instant now) {
+      if (isInUse) {
+        return new Place(destination, job, startRevision, null, null);
+      }
+      // A clock that was once ahead must not hold the record back.
+      return new Place(
+          destination,
+          job,
+          startRevision,
+          leftAt == null || leftAt.isAfter(now) ? now : leftAt,
+          failure);
+    }
+
+    /// The place after another attempt has failed.
+    Place failed(String message, Instant now) {
+      var last = new Failure(failure == null ? now : failure.since(), now, message);
+      return new Place(destination, job, startRevision, leftAt, last);
+    }
+
+    boolean isHopeless() {
+      return failure != null && failure.since().plus(PATIENCE).isBefore(failure.at());
+    }
+  }
+
+  /// The last of the attempts that have failed `since` a time.
+  public record Failure(Instant since, Instant at, String message) {}
+
+  /// Adds a place, or replaces the one with its location.
+  public BackupPlaces with(Place place) {
+    return new BackupPlaces(
+        places.stream().anyMatch(each -> each.location().equals(place.location()))
+            ? places.stream()
+                .map(each -> each.location().equals(place.location()) ? place : each)
+                .toList()
+            : Stream.concat(places.stream(), Stream.of(place)).toList());
+  }
+
+  public BackupPlaces without(Place place) {
+    return new BackupPlaces(
+        places.stream().filter(each -> !each.location().equals(place.location())).toList());
+  }
+
+  /// Notes which places are left.
+  ///
+  /// @param inUse the locations of all schedules of the cluster
+  public BackupPlaces seen(Set<String> inUse, Instant now) {
+    return new BackupPlaces(
+        places.stream().map(each -> each.seen(inUse.contains(each.location()), now)).toList());
+  }
+
+  /// The places of a cluster before its first backup: the one that it was restored from, if any.
+  public static BackupPlaces ofOrigin(
+      BootstrapSpec.@Nullable Restore restore, @Nullable RestoredData restored) {
+    if (restore == null || restore.destination() == null || restored == null) {
+      return NONE;
+    }
+    // A restore from an archive reports TIMELINE/SEQUENCE/REVISION/START-REVISION.
+    return new BackupPlaces(
+        Objects.requireNonNullElse(restored.ancestors(), List.<String>of()).stream()
+            .filter(each -> each.matches("[^/]+(/\\d{1,18}){3}"))
+            .map(each -> Long.parseLong(each.substring(each.lastIndexOf('/') + 1)))
+            .min(Comparator.naturalOrder())
+            .map(start ->
+                new Place(restore.destination(), restore.job(), start, Instant.EPOCH, null))
+            .stream()
+            .toList());
+  }
+
+  /// The places that a schedule tells now that the backups continue in its own destination.
+  public List<Place> due(ScheduleState schedule, Instant now) {
+    long saved =
+        Optional.ofNullable(schedule.coverage().newest())
+            .map(StoreBackupStatus::revision)
+            .orElse(0L);
+    Instant savedAt = schedule.savedAt().orElse(Instant.MIN);
+    return places.stream()
+        .filter(each -> each.leftAt() != null && !savedAt.isBefore(each.leftAt()))
+        .filter(each -> saved > each.startRevision())
+        .filter(each ->
+            each.failure() == null
+                || Duration.between(each.failure().at(), now).abs().compareTo(RETRY) >= 0)
+        .toList();
+  }
+}

@@ -1,0 +1,180 @@
+package io.kvorum.operator.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.StoreBackup;
+import io.kvorum.crds.StoreBackupSchedule;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreState;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// A destination learns where the backups continue, however the cluster has left it.
+final class FormerPlacesTest {
+  private static final String DENIED =
+      "{\"error\": {\"reason\": \"AccessDenied\", \"message\": \"no\"}}";
+
+  private final BackupWorld world = new BackupWorld();
+  private StoreBackupSchedule schedule;
+
+  @BeforeEach
+  void saveToTheOldPlace() {
+    world.cluster("");
+    schedule = schedule("nightly", "old");
+    finishBackup();
+  }
+
+  @AfterEach
+  void close() {
+    world.close();
+  }
+
+  @Test
+  void changedPrefix_isRecordedInTheOldPlace_onceTheNewOneHasABackup() {
+    moveTo("new");
+    assertThat(world.arguments()).startsWith("backup", "s3://safe/new");
+    finishBackup();
+
+    assertThat(world.arguments())
+        .startsWith("backup", "release", "s3://safe/old")
+        .contains("--continued-at=s3://safe/new", "--site=here/test/demo");
+    world.end(0, "{}");
+    world.later = Duration.ofMinutes(1);
+    assertNothingIsLeftToDo();
+  }
+
+  @Test
+  void scheduleThatIsMadeAgain_tellsTheOldPlace_withTheOldCredentials() {
+    delete(schedule);
+    schedule = schedule("other", "new");
+    finishBackup();
+
+    assertThat(world.arguments()).contains("s3://safe/old", "--continued-at=s3://safe/new");
+    assertThat(world.job().getSpec().toString())
+        .contains("keys-of-old")
+        .doesNotContain("keys-of-new");
+  }
+
+  @Test
+  void twoSchedules_leaveNoPlace() {
+    schedule("other", "new");
+    finishBackup();
+    assertNothingIsLeftToDo();
+  }
+
+  @Test
+  void typoThatIsCorrected_leavesNoPlace() {
+    moveTo("typo");
+    world.end(1, DENIED);
+    world.client.resource(world.job()).delete();
+    moveTo("old");
+    finishBackup();
+    assertNothingIsLeftToDo();
+  }
+
+  @Test
+  void returnToTheOldPlace_endsTheJobThatWouldMarkIt() {
+    moveTo("new");
+    finishBackup();
+    moveTo("old");
+    finishBackup();
+
+    assertThat(world.arguments()).contains("s3://safe/new", "--continued-at=s3://safe/old");
+  }
+
+  @Test
+  void storeThatNoClientHasWrittenTo_continuesNothing() {
+    moveTo("new");
+    world.end(0, BackupWorld.RESULT.replace("\"revision\": 7", "\"revision\": 1"));
+    assertNothingIsLeftToDo();
+  }
+
+  @Test
+  void placeThatACopyWasRestoredFrom_isToldToo() {
+    delete(schedule);
+    world.client.resources(StoreState.class).delete();
+    world.client.resources(StoreCluster.class).delete();
+    StoreCluster cluster =
+        world.cluster("bootstrap: {restore: {destination: {s3: {bucket: safe, prefix: old}}}}");
+    world.add(cluster, "/status/restoredFrom", "{\"revision\": 5, \"ancestors\": [\"a-1/3/5/6\"]}");
+    schedule = schedule("other", "new");
+    finishBackup();
+
+    assertThat(world.arguments())
+        .contains("s3://safe/old", "--continued-at=s3://safe/new", "--ancestors=a-1/3/5/6");
+  }
+
+  @Test
+  void failure_isAWarning_isRetried_andEndsAfterThreeDays() {
+    moveTo("new");
+    finishBackup();
+    world.end(1, DENIED);
+    world.reconcile();
+    assertThat(world.ready(schedule)).startsWith("BackedUp");
+    assertThat(warnings()).singleElement().asString().contains("s3://safe/old", "retries");
+    assertThat(world.list(Job.class)).isEmpty();
+
+    world.later = BackupPlaces.PATIENCE.plusMinutes(1);
+    world.reconcile();
+    world.end(1, DENIED);
+
+    assertThat(world.warnings()).anyMatch(text -> text.contains("has given up"));
+    assertNothingIsLeftToDo();
+  }
+
+  @Test
+  void recordThatKubernetesRejects_holdsUpNoBackup() {
+    world.forbidden = "PUT .*demo.destinations.*";
+    moveTo("new");
+    finishBackup();
+    assertThat(world.ready(schedule)).isEqualTo("BackedUp: revision 7 is saved in s3://safe/new");
+  }
+
+  private StoreBackupSchedule schedule(String name, String prefix) {
+    StoreBackupSchedule created =
+        world.schedule(
+            name,
+            "deltas: {mode: Disabled}, verification: {mode: Disabled}, destination: {s3: {bucket: safe, prefix: %s, credentialsSecretRef: {name: keys-of-%1$s}}}"
+                .formatted(prefix));
+    world.reconcile();
+    return created;
+  }
+
+  private void moveTo(String prefix) {
+    world.replace(schedule, "/spec/destination/s3/prefix", '"' + prefix + '"');
+    world.reconcile();
+  }
+
+  private void finishBackup() {
+    world.end(0, BackupWorld.RESULT);
+  }
+
+  /// The mock server collects no garbage.
+  private void delete(StoreBackupSchedule gone) {
+    world.client.resource(gone).delete();
+    world.client.resources(StoreBackup.class).delete();
+  }
+
+  private List<String> warnings() {
+    List<Finding> all = world.client.resource(schedule).get().getStatus().warnings();
+    return Objects.requireNonNullElse(all, List.<Finding>of()).stream()
+        .map(Finding::message)
+        .filter(message -> message.contains("former destination"))
+        .toList();
+  }
+
+  private void assertNothingIsLeftToDo() {
+    world.reconcile();
+    List<StoreState> states = world.list(StoreState.class);
+    world.reconcile();
+    assertThat(world.list(Job.class)).isEmpty();
+    assertThat(warnings()).isEmpty();
+    assertThat(world.list(StoreState.class)).as("no record is written again").isEqualTo(states);
+  }
+}
