@@ -78,8 +78,11 @@ record RollbackNote(StoreCluster store, String statefulSet) {
     return new Patch(store, List.of(set(FINISHED, directory)));
   }
 
+  /// The suffix keeps version 0.1.0 from resuming. It would mount a directory whose data has moved.
   private String text(String directory, long generation) {
-    return "%s@%d/%s".formatted(directory, generation, statefulSet);
+    return "%s@%d/%s%s"
+        .formatted(
+            directory, generation, statefulSet, isMountedDirectory(directory) ? "" : "/in-place");
   }
 
   private Optional<String> annotation(String key) {
