@@ -79,8 +79,7 @@ spec:
                   otherData:
                     description: True if the member has exited because its volume
                       holds other data than the majority's, and has not been healthy
-                      since. The operator then deletes the volume only if a StoreOperation
-                      replaces the member.
+                      since. The operator then never deletes the volume.
                     type: boolean
                   outageSeenTime:
                     description: Last time the operator saw the member down. It is

@@ -59,7 +59,7 @@ public record StoreMemberSpec(
       @JsonPropertyDescription("True if the member was waiting for a cordoned node at that time.")
           @Nullable Boolean drained,
       @JsonPropertyDescription(
-              "True if the member has exited because its volume holds other data than the majority's, and has not been healthy since. The operator then deletes the volume only if a StoreOperation replaces the member.")
+              "True if the member has exited because its volume holds other data than the majority's, and has not been healthy since. The operator then never deletes the volume.")
           @Nullable Boolean otherData,
       @JsonPropertyDescription(
               "Why the operator removes the member. It is set just before the removal, and cleared if the member stays after all. The volume of a member that leaves without it is kept. Abandoned is a learner that was given up.")

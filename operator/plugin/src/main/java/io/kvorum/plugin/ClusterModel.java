@@ -96,6 +96,7 @@ final class ClusterModel {
   private final List<ObservedStandby.Agent> agents;
   private final List<String> formerServices;
   private final List<String> redundant;
+  private final List<String> otherData;
   private final List<ObservedState.ObjectName> mislabelled;
 
   /// The members that respond but cannot see the others' leader.
@@ -126,6 +127,7 @@ final class ClusterModel {
     hasFinalizer = there.hasFinalizer();
     mislabelled = new ArrayList<>(there.mislabelled());
     redundant = new ArrayList<>(start.leftovers().redundant());
+    otherData = new ArrayList<>(start.leftovers().otherData());
     strays = new ArrayList<>(start.leftovers().pods());
     requests = new ArrayList<>(start.requests());
     agents = new ArrayList<>(start.standby().agents());
@@ -173,7 +175,8 @@ final class ClusterModel {
             left.volumes(),
             left.highestSerial(),
             left.earlier(),
-            List.copyOf(redundant)),
+            List.copyOf(redundant),
+            List.copyOf(otherData)),
         start.rejected(),
         List.copyOf(requests),
         start.recovery(),
@@ -248,6 +251,7 @@ final class ClusterModel {
       case Step.ExpandVolume grow -> claim(grow.member(), grow.bytes(), false);
       case Step.DeleteVolume delete -> claim(delete.member(), 0, true);
       case Step.ConfirmVolume confirm -> confirm(confirm.member());
+      case Step.MarkOtherData mark -> otherData.add(mark.member());
       case Step.RetainVolume retain -> redundant.add(retain.member());
       case Step.CreatePod create -> create(create);
       case Step.DeletePod delete -> delete(delete.member());
@@ -326,6 +330,7 @@ final class ClusterModel {
 
   private void confirm(String member) {
     redundant.remove(member);
+    otherData.remove(member);
     Part part = part(member);
     if (part.volume instanceof ReadResult.Known<VolumeState>(VolumeState.Present was)) {
       part.volume =

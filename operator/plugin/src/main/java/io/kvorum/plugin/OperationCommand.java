@@ -90,7 +90,7 @@ abstract class OperationCommand implements Callable<Integer> {
         "Replace a voting member with a new member on a new volume.",
         "The command creates a StoreOperation. A healthy member is removed only after"
             + " the new one has become a voter. Its volume is then deleted, unless"
-            + " spec.storage.retention.whenReplaced is Retain."
+            + " spec.storage.retention.whenReplaced is Retain, or it holds other data than the majority."
       })
   static final class Replace extends OperationCommand {
 

@@ -87,6 +87,13 @@ final class AdoptionRules {
   /// cluster's data would be lost.
   private static Step adopt(Situation s, ObservedState.Earlier earlier, List<String> volumes) {
     String reason = "spec.storage.existingVolumes is Adopt";
+    if (s.observed().hasOnlyOtherData()) {
+      return new Step.Wait(
+          ("PersistentVolumeClaims %s hold other data than their cluster had; to start from them,"
+                  + " remove their annotation kvorum.io/other-data; otherwise delete them, or set"
+                  + " spec.storage.existingVolumes to Ignore")
+              .formatted(String.join(", ", volumes)));
+    }
     if (earlier.areSeveral()) {
       return new Step.Wait(
           ("PersistentVolumeClaims hold data of several previous clusters with this"
@@ -114,6 +121,7 @@ final class AdoptionRules {
     boolean neverSeen = s.clusterRecord().clusterId() == null;
     return s.clusterRecord().bootstrapped() && !s.listKnown() && (neverSeen || recordsAreLost)
         ? s.observed().leftovers().volumes().entrySet().stream()
+            .filter(volume -> !s.observed().leftovers().otherData().contains(volume.getKey()))
             .map(volume -> adoptVolumes(s, volume.getKey(), volume.getValue()))
         : Stream.empty();
   }

@@ -586,10 +586,15 @@ public final class Observer {
         orphans,
         highest,
         earlier(settings, volumes.values()),
-        claimsRead.stream()
-            .filter(claim -> PodMapper.annotation(claim, Labels.REDUNDANT).equals("true"))
-            .map(claim -> claim.getMetadata().getName())
-            .toList());
+        marked(claimsRead, Labels.REDUNDANT),
+        marked(claimsRead, Labels.OTHER_DATA));
+  }
+
+  private static List<String> marked(Collection<PersistentVolumeClaim> claims, String annotation) {
+    return claims.stream()
+        .filter(claim -> PodMapper.annotation(claim, annotation).equals("true"))
+        .map(claim -> claim.getMetadata().getName())
+        .toList();
   }
 
   private ObservedState.Earlier earlier(

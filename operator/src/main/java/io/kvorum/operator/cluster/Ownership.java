@@ -19,6 +19,7 @@ import io.kvorum.operator.kubernetes.Pages;
 import io.kvorum.operator.kubernetes.RecentWrites;
 import io.kvorum.operator.kubernetes.Trimming;
 import io.kvorum.operator.members.MemberMapper;
+import io.kvorum.operator.members.PodMapper;
 import io.kvorum.operator.model.Deletion;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Step;
@@ -83,7 +84,7 @@ public final class Ownership {
   }
 
   /// Observes a deletion. It reads from the API server, because a cache may still show the
-  /// finalizer.
+  /// finalizer. It leaves out the volumes with other data, so the cluster never owns them.
   ///
   /// @param vanished whether the StoreCluster was seen to go without a deletion timestamp. An
   ///   orphaning deletion would have set one.
@@ -95,6 +96,7 @@ public final class Ownership {
             && there.hasFinalizer(Labels.FINALIZER);
     var volumes = new TreeMap<String, Boolean>();
     volumes(settings)
+        .filter(volume -> !PodMapper.annotation(volume, Labels.OTHER_DATA).equals("true"))
         .forEach(volume ->
             volumes.put(volume.getMetadata().getName(), ClusterObjects.isOwned(settings, volume)));
     return new Deletion(

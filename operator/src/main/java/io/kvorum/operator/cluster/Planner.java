@@ -4,6 +4,7 @@ import io.kvorum.operator.certificates.TlsRotationRules;
 import io.kvorum.operator.members.CorruptionRules;
 import io.kvorum.operator.members.LastBackupRules;
 import io.kvorum.operator.members.MembershipRules;
+import io.kvorum.operator.members.OtherDataRules;
 import io.kvorum.operator.members.RecordRules;
 import io.kvorum.operator.members.RepairRules;
 import io.kvorum.operator.members.RolloutRules;
@@ -72,6 +73,7 @@ public final class Planner {
   private static final List<Rule> PAUSED =
       List.of(
           CUT_OVER,
+          repair(OtherDataRules::mark),
           repair(OperationRules::answer),
           repair(StandbyRules::next),
           change(_ -> Optional.of(new Step.Done("spec.paused is true"))));
@@ -107,6 +109,7 @@ public final class Planner {
           repair(SupportRules::next),
           repair(ComparisonRules::begin),
           repair(RecordRules::remember),
+          repair(OtherDataRules::mark),
           repair(RecordRules::rememberLastSeen),
           repair(TlsRotationRules::next),
           repair(RecordRules::cleanUp),

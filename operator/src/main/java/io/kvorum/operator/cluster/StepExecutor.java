@@ -170,8 +170,10 @@ public final class StepExecutor {
               namespace,
               name,
               uid,
-              "{\"%s\":\"%s\",\"%s\":null}"
-                  .formatted(Labels.CREATED_FOR, memberUid, Labels.REDUNDANT));
+              "{\"%s\":\"%s\",\"%s\":null,\"%s\":null}"
+                  .formatted(Labels.CREATED_FOR, memberUid, Labels.REDUNDANT, Labels.OTHER_DATA));
+      case Step.MarkOtherData(var name, var uid, var _) ->
+          annotate(namespace, name, uid, "{\"%s\":\"true\"}".formatted(Labels.OTHER_DATA));
       case Step.RetainVolume(var name, var uid, var _) ->
           annotate(namespace, name, uid, "{\"%s\":\"true\"}".formatted(Labels.REDUNDANT));
       case Step.LabelPod label -> label(namespace, label);

@@ -281,7 +281,9 @@ public final class RecordRules {
 
   static Optional<Step> confirmVolume(Situation s, ObservedMember member) {
     return member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume)
-            && (volume.found() || s.observed().leftovers().redundant().contains(member.name()))
+            && (volume.found()
+                || s.observed().leftovers().otherData().contains(member.name())
+                || s.observed().leftovers().redundant().contains(member.name()))
         ? Optional.of(
             new Step.ConfirmVolume(
                 member.name(), volume.uid(), member.uid(), "its volume holds this store"))

@@ -1,6 +1,5 @@
 package io.kvorum.operator.model;
 
-import io.kvorum.crds.OperationType;
 import io.kvorum.crds.RemovalCause;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -96,13 +95,13 @@ public final class DataSafety {
   /// does not tell, because it may be that of another store, or of an old copy of this one. So the
   /// operator must have removed the member itself, or have created a volume that never joined. A
   /// volume that it found may have failed because of what it holds. One that is known to hold other
-  /// data is given up only by a person.
+  /// data is never given up, because it may be the only copy.
   public static boolean mayHoldOtherWrites(Situation s, ObservedMember member) {
     if (!(member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume))
         || volume.terminating()) {
       return false;
     }
-    if (holdsOtherData(s, member) && !isAskedToReplace(s, member)) {
+    if (holdsOtherData(s, member)) {
       return true;
     }
     String recorded = member.record().volumeUid();
@@ -116,13 +115,6 @@ public final class DataSafety {
     return cause == null || (volume.found() && cause != RemovalCause.SCALE_DOWN);
   }
 
-  /// Whether an unfinished StoreOperation asks to replace the member, which may have left already.
-  private static boolean isAskedToReplace(Situation s, ObservedMember member) {
-    return s.observed().requests().stream()
-        .anyMatch(each ->
-            each.type() == OperationType.REPLACE_MEMBER && each.member().equals(member.name()));
-  }
-
   /// Whether the member has exited because its volume holds other data than the majority's, and has
   /// not followed the leader of a quorum since. The exit code goes with the Pod, so it is recorded.
   public static boolean holdsOtherData(Situation s, ObservedMember member) {
@@ -131,7 +123,9 @@ public final class DataSafety {
             && !member.isReady()
             && member.pod() instanceof PodState.Present pod
             && pod.exitCode().orElse(0) == EXIT_OTHER_DATA;
-    if (!hasExited && !member.record().otherData()) {
+    if (!hasExited
+        && !member.record().otherData()
+        && !s.observed().leftovers().otherData().contains(member.name())) {
       return false;
     }
     ListedMember listed = s.listingOf(member);

@@ -62,7 +62,7 @@ public final class FailureDetector {
       return needsOwner(
           Reason.AMBIGUOUS_CLUSTER,
           "its volume holds other data than a majority of the members",
-          "it may have the only copy of some writes, so it is not replaced; if its data is right, restore in place from its claim; otherwise replace it, which deletes its volume unless spec.storage.retention.whenReplaced is Retain: run "
+          "it may have the only copy of some writes, so it is not replaced; if its data is right, restore in place from its claim; otherwise replace it, which keeps its volume: run "
               + kubectl("kvorum replace"));
     }
     return switch (member.health()) {

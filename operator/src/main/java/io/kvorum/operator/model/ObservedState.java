@@ -42,6 +42,11 @@ public record ObservedState(
         .toList();
   }
 
+  /// Whether there are such volumes, and each has held other data than its cluster.
+  public boolean hasOnlyOtherData() {
+    return !existingVolumes().isEmpty() && leftovers.otherData().containsAll(existingVolumes());
+  }
+
   /// The alarms that any member reports.
   public List<StoreAlarm> alarms() {
     return members.stream()
@@ -106,19 +111,21 @@ public record ObservedState(
   /// their peer URL scheme. `highestSerial` includes the volumes of previous clusters.
   ///
   /// @param redundant the claims marked as holding nothing that the store lacks, of members too
+  /// @param otherData the claims marked as holding other data than the store, of members too
   public record Leftovers(
       List<Stray> pods,
       SortedMap<String, Scheme> volumes,
       int highestSerial,
       Earlier earlier,
-      List<String> redundant) {
+      List<String> redundant,
+      List<String> otherData) {
 
     public static final Leftovers NONE =
         new Leftovers(List.of(), Collections.emptySortedMap(), 0, Earlier.NONE);
 
     public Leftovers(
         List<Stray> pods, SortedMap<String, Scheme> volumes, int highestSerial, Earlier earlier) {
-      this(pods, volumes, highestSerial, earlier, List.of());
+      this(pods, volumes, highestSerial, earlier, List.of(), List.of());
     }
   }
 

@@ -44,7 +44,7 @@ public sealed interface Step {
       case AddFinalizer _ -> Action.ADD_FINALIZER;
       case RemoveFinalizer _ -> Action.REMOVE_FINALIZER;
       case UpdateMetadata _ -> Action.UPDATE_METADATA;
-      case ConfirmVolume _, RetainVolume _ -> Action.MARK_VOLUME;
+      case ConfirmVolume _, RetainVolume _, MarkOtherData _ -> Action.MARK_VOLUME;
       case SetVolumeOwner _ -> Action.SET_VOLUME_OWNER;
       case AdoptMembers _ -> Action.ADOPT_MEMBERS;
       case UpdateClusterState _ -> Action.UPDATE_CLUSTER_STATE;
@@ -280,6 +280,9 @@ public sealed interface Step {
 
   /// Marks a claim as redundant that only `spec.storage.retention` keeps.
   record RetainVolume(String member, String uid, String reason) implements Step {}
+
+  /// Marks a claim that holds other data than the store. [ConfirmVolume] removes the mark.
+  record MarkOtherData(String member, String uid, String reason) implements Step {}
 
   /// Creates the Job that fills the member's volume. It copies the volume of `survivor`, as the
   /// StoreOperation `request` says. Without a request, it follows `spec.bootstrap.restore`.

@@ -85,6 +85,9 @@ public final class Labels {
   /// On a claim: a hash of the `spec.bootstrap.restore` that its cluster was restored from.
   public static final String RESTORED_FROM = "kvorum.io/restored-from";
 
+  /// On a claim: `true` if it holds other data than the store. It is neither deleted nor adopted.
+  public static final String OTHER_DATA = "kvorum.io/other-data";
+
   /// On an adopted object: the UID of the StoreCluster that left it.
   public static final String ADOPTED_FROM = "kvorum.io/adopted-from";
 

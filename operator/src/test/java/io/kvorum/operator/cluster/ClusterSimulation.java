@@ -956,10 +956,15 @@ public final class ClusterSimulation {
             kubernetes.volumes.values().stream()
                 .map(volume -> volume.restoredFrom)
                 .collect(Collectors.toSet())),
-        kubernetes.volumes.entrySet().stream()
-            .filter(each -> each.getValue().redundant)
-            .map(each -> each.getKey())
-            .toList());
+        claims(volume -> volume.redundant),
+        claims(volume -> volume.markedAsOtherData));
+  }
+
+  private List<String> claims(Predicate<Volume> wanted) {
+    return kubernetes.volumes.entrySet().stream()
+        .filter(each -> wanted.test(each.getValue()))
+        .map(each -> each.getKey())
+        .toList();
   }
 
   private boolean isLeftOver(String name) {
@@ -1260,7 +1265,12 @@ public final class ClusterSimulation {
               .ifPresent(volume -> {
                 volume.createdFor = memberUid;
                 volume.redundant = false;
+                volume.markedAsOtherData = false;
               });
+      case Step.MarkOtherData(var name, var uid, var _) ->
+          Optional.ofNullable(kubernetes.volumes.get(name))
+              .filter(volume -> volume.uid.equals(uid))
+              .ifPresent(volume -> volume.markedAsOtherData = true);
       case Step.RetainVolume(var name, var uid, var _) ->
           ownVolume(name, uid).ifPresent(volume -> volume.redundant = true);
       case Step.LabelPod(var name, var uid, var role, var _) -> label(name, uid, role);

@@ -149,6 +149,7 @@ final class FakeKubernetes {
     String createdFor = "";
 
     boolean redundant;
+    boolean markedAsOtherData;
 
     /// Set if it holds a store of its own, with writes that [FakeStore] lacks: its cluster ID.
     @Nullable String otherStore;

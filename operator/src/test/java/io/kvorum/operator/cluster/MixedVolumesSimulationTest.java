@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.MemberPhase;
+import io.kvorum.crds.OperationType;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StorageSpec;
 import io.kvorum.crds.StoreClusterStatus;
@@ -104,7 +105,7 @@ final class MixedVolumesSimulationTest {
     run();
 
     assertThat(world.members()).containsExactly("demo-1", "demo-2", "demo-4");
-    assertThat(kubernetes.volumes).containsKey("demo-3");
+    assertThat(volume("demo-3").markedAsOtherData).isEqualTo(inItsClaim);
     assertThat(status().warnings()).anyMatch(each -> each.message().contains("demo-3 are kept"));
   }
 
@@ -131,6 +132,97 @@ final class MixedVolumesSimulationTest {
     kubernetes.volumes.remove(PLANTED);
     run();
     assertThat(inService()).containsExactly("demo-1", "demo-2", "demo-3");
+  }
+
+  @Test
+  void memberWithOtherData_keepsItsVolume_whenAPersonReplacesIt() {
+    exitWithOtherData("demo-3");
+
+    world.ask(OperationType.REPLACE_MEMBER, "demo-3");
+    run();
+    run();
+
+    assertThat(world.members()).containsExactly("demo-1", "demo-2", "demo-4");
+    assertThat(kubernetes.volumes).containsKey("demo-3");
+    assertThat(status().warnings()).anyMatch(each -> each.message().contains("demo-3 are kept"));
+  }
+
+  /// The exit code goes with the Pod, and the next Pod never starts.
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void otherData_isRemembered_throughAPause_andWithoutTheStoreMember(boolean isPaused) {
+    world.pause(isPaused);
+    exitWithOtherData("demo-3");
+    volume("demo-3").unmountable = true;
+    kubernetes.pods.remove("demo-3");
+    if (!isPaused) {
+      kubernetes.storeMembers.remove("demo-3");
+    }
+    world.pause(false);
+
+    world.scale(2);
+    run();
+
+    assertThat(world.members()).containsExactly("demo-1", "demo-2");
+    assertThat(kubernetes.volumes).containsKey("demo-3");
+  }
+
+  @Test
+  void memberThatFollowsTheMajorityAgain_losesItsVolumeLikeAnyOther() {
+    exitWithOtherData("demo-3");
+    kubernetes.pods.remove("demo-3");
+    run();
+
+    world.ask(OperationType.REPLACE_MEMBER, "demo-3");
+    run();
+    run();
+
+    assertThat(kubernetes.volumes).containsOnlyKeys("demo-1", "demo-2", "demo-4");
+  }
+
+  /// It would start as a store of its own, and be taken for the newest.
+  @Test
+  void volumeThatWasKeptForItsOtherData_isNotAdopted() {
+    keepVolumeWithOtherData();
+
+    applyAgain();
+    for (int pass = 0; pass < 100; pass++) {
+      pass();
+      assertThat(kubernetes.pods).doesNotContainKey("demo-3");
+    }
+
+    assertThat(inService()).containsExactly("demo-1", "demo-2");
+    assertThat(status().warnings()).anyMatch(each -> each.message().contains("demo-3 are kept"));
+  }
+
+  @Test
+  void volumeThatWasKeptForItsOtherData_isNotAdoptedAloneEither() {
+    keepVolumeWithOtherData();
+    kubernetes.volumes.keySet().retainAll(List.of("demo-3"));
+
+    applyAgain();
+    run();
+
+    assertThat(kubernetes.pods).isEmpty();
+    assertThat(status().conditions())
+        .anyMatch(each ->
+            each.getReason().equals("VolumesExist") && each.getMessage().contains("other data"));
+  }
+
+  private void exitWithOtherData(String member) {
+    Pod pod = Objects.requireNonNull(kubernetes.pods.get(member));
+    pod.exitsWith = 65;
+    world.stop(pod, 65);
+    run();
+  }
+
+  private void keepVolumeWithOtherData() {
+    exitWithOtherData("demo-3");
+    world.scale(2);
+    run();
+    assertThat(world.members()).containsExactly("demo-1", "demo-2");
+    volume("demo-3").identity = "planted";
+    volume("demo-3").otherStore = world.clusterId();
   }
 
   @Test

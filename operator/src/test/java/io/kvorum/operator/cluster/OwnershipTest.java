@@ -114,6 +114,19 @@ final class OwnershipTest {
   }
 
   @Test
+  void volumeWithOtherData_outlivesTheCluster() {
+    create("Delete");
+    PersistentVolumeClaim other =
+        client.persistentVolumeClaims().inNamespace("default").withName("demo-2").get();
+    other.getMetadata().getAnnotations().put("kvorum.io/other-data", "true");
+    client.resource(other).update();
+
+    delete("Delete");
+
+    assertThat(owned()).containsExactly("demo-1");
+  }
+
+  @Test
   void livingCluster_ownsNoVolume() {
     create("Delete");
     assertThat(owned()).isEmpty();

@@ -355,7 +355,9 @@ final class PlanScript {
             Stream.of(cluster.getOrDefault("earlier", "").split(";", -1))
                 .filter(volumes -> !volumes.isEmpty())
                 .map(volumes -> List.of(volumes.split(",", -1)))
-                .toList()));
+                .toList()),
+        List.of(),
+        members.stream().filter(m -> m.record().otherData()).map(ObservedMember::name).toList());
   }
 
   private ClusterRecord clusterRecord(boolean formed, int voters) {

@@ -128,7 +128,12 @@ public final class StepExecutorTest {
         .isEqualTo(patch, "\"kvorum.io/redundant\":\"true\"");
     perform(new Step.ConfirmVolume("demo-1", "v", "m", ""));
     assertThat(server.getLastRequest().getUtf8Body())
-        .isEqualTo(patch, "\"kvorum.io/created-for\":\"m\",\"kvorum.io/redundant\":null");
+        .isEqualTo(
+            patch,
+            "\"kvorum.io/created-for\":\"m\",\"kvorum.io/redundant\":null,\"kvorum.io/other-data\":null");
+    perform(new Step.MarkOtherData("demo-1", "v", ""));
+    assertThat(server.getLastRequest().getUtf8Body())
+        .isEqualTo(patch, "\"kvorum.io/other-data\":\"true\"");
   }
 
   @Test

@@ -47,6 +47,7 @@ final class StepText {
                           .collect(Collectors.joining()));
 
       case Step.ConfirmVolume s -> "ConfirmVolume " + s.member();
+      case Step.MarkOtherData s -> "MarkOtherData " + s.member();
       case Step.RetainVolume s -> "RetainVolume " + s.member();
       case Step.LabelPod s -> "LabelPod " + s.member() + " " + s.role().text();
 

@@ -180,6 +180,7 @@ final class StallDetector {
               !observed.existingVolumes().isEmpty() && !observed.leftovers().earlier().members();
           case ADOPT ->
               observed.leftovers().earlier().areSeveral()
+                  || observed.hasOnlyOtherData()
                   || RestoreRules.objectionToAdoption(cluster.situation()).isPresent();
           case IGNORE -> new Situation(settings.desired(), observed).hasVolumesWithoutRecord();
         };
