@@ -524,8 +524,9 @@ spec:
                     type: string
                   timelines:
                     description: The timelines to give up, each as TIMELINE/SEQUENCE/REVISION
-                      of its last backup. Restores skip them, and retention deletes
-                      their backups. A later backup invalidates the entry.
+                      of its last backup. Restores skip them until they save a later
+                      write. Retention deletes their backups, except those of a copy
+                      of this cluster in another place.
                     items:
                       pattern: ^[0-9a-f]{1,16}-[1-9][0-9]{0,5}(/[0-9]{1,19}){2}$
                       type: string
@@ -690,7 +691,9 @@ spec:
                 - time
                 type: object
               warnings:
-                description: Values in the spec that apply, but usually are a mistake.
+                description: Values in the spec that apply, but usually are a mistake,
+                  and other timelines in the destination that a restore would have
+                  to choose from.
                 items:
                   properties:
                     message:

@@ -93,7 +93,7 @@ public record StoreBackupScheduleSpec(
       @Required
           @Size(min = 1, max = 64)
           @JsonPropertyDescription(
-              "The timelines to give up, each as TIMELINE/SEQUENCE/REVISION of its last backup. Restores skip them, and retention deletes their backups. A later backup invalidates the entry.")
+              "The timelines to give up, each as TIMELINE/SEQUENCE/REVISION of its last backup. Restores skip them until they save a later write. Retention deletes their backups, except those of a copy of this cluster in another place.")
           List<@Pattern(Api.TIMELINE_END) String> timelines,
       @Required
           @Size(max = 23)

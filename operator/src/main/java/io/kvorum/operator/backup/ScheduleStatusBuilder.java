@@ -82,13 +82,15 @@ public final class ScheduleStatusBuilder {
     addContinuous();
     StoreBackupStatus newest =
         Objects.requireNonNullElse(coverage.newest(), StoreBackupStatus.EMPTY);
+    List<Finding> warnings =
+        Stream.concat(settings.warnings().stream(), otherTimelines(newest).stream()).toList();
     long saved = Objects.requireNonNullElse(newest.revision(), 0L);
     OptionalLong revision =
         observed.revision().isPresent() ? observed.revision() : observed.source().lastRevision();
     return new StoreBackupScheduleStatus(
         settings.generation(),
         conditions.list(),
-        settings.warnings().isEmpty() ? null : settings.warnings(),
+        warnings.isEmpty() ? null : warnings,
         coverage.clusterId().isEmpty() ? null : coverage.clusterId(),
         coverage.newest() == null
             ? null
@@ -100,6 +102,14 @@ public final class ScheduleStatusBuilder {
         revision.isPresent() ? Math.max(0, revision.getAsLong() - saved) : null,
         due(BackupType.FULL),
         due(BackupType.VERIFIED));
+  }
+
+  /// Other timelines that are no fault of this schedule, but matter before a disaster comes.
+  private static Optional<Finding> otherTimelines(StoreBackupStatus newest) {
+    return Optional.ofNullable(newest.warning())
+        .filter(
+            text -> text.contains("a restore will ask") || text.contains("no client has written"))
+        .map(text -> new Finding(Reason.FORKED, text));
   }
 
   private @Nullable Instant due(BackupType type) {

@@ -116,6 +116,20 @@ final class SchedulePlannerTest {
   }
 
   @Test
+  void forgottenDrill_isAWarning_andTheScheduleStaysReady() {
+    ScheduleSimulation world = settled();
+    world.warning = "a restore will ask which timeline to take";
+    world.run(ofMinutes(10));
+    assertThat(world.status().warnings()).singleElement().asString().contains(world.warning);
+    assertThat(world.condition(ConditionType.READY)).isEqualTo("True BackedUp");
+
+    world.warning = null;
+    world.edit(DAILY + ", supersede: {timelines: [b-1/3/4], by: a-1}");
+    world.run(ofMinutes(1));
+    assertThat(world.status().warnings()).isNull();
+  }
+
+  @Test
   void supersede_isSavedAtOnce_alsoIfOnlyAnotherBackupSawTheFork() {
     ScheduleSimulation world = settled();
     world.edit(DAILY + ", supersede: {timelines: [b-1/3/4], by: a-1}");

@@ -48,6 +48,7 @@ final class ScheduleSimulation {
   @Nullable Finding obstacle;
   @Nullable String gap;
   @Nullable String fork;
+  @Nullable String warning;
   @Nullable RestoredData restoredFrom;
   ClusterRecord clusterRecord = ClusterRecord.NONE;
   long oldestRevision = 1;
@@ -183,7 +184,7 @@ final class ScheduleSimulation {
               oldestRevision,
               null,
               proofs.get(clusterId),
-              null,
+              warning,
               clusterId + "-1",
               fork,
               null);

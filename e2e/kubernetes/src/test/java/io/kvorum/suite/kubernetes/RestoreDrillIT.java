@@ -19,6 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
 @ExtendWith(SharedKubernetes.class)
 @Tag("kubernetes")
 final class RestoreDrillIT {
+  private static final String SCHEDULE = "storebackupschedules/orders";
+
   private final LocalKubernetes kubernetes;
   private final BackupFixture trial;
   @TempDir private Path directory;
@@ -35,7 +37,7 @@ final class RestoreDrillIT {
 
   @Test
   void drills_leaveProductionsBackups_andAPersonConfirmsAMove() throws IOException {
-    String backUp =
+    String skipDrill =
         Page.read("docs/run/drills.md").blockUnder("If the drill makes backups too").script();
     String supersede = Page.read("docs/run/forks.md").blockUnder("Choose").script();
     try (S3Server s3 = new S3Server(directory)) {
@@ -56,30 +58,61 @@ final class RestoreDrillIT {
           .contains("AmbiguousCluster", production, drill);
       kubernetes.kubectl("delete", "kvc/early");
 
-      assertThat(run(kubernetes, backUp)).isNotEmpty().doesNotContain("supersede");
+      write(trial);
+      String warning =
+          trial
+              .await(SCHEDULE, "it warns", schedule -> schedule.path("status").has("warnings"))
+              .at("/status/warnings/0/message")
+              .asText();
+      assertThat(warning).contains("a restore will ask", drill + "/", "deletes no backup");
+      var _ = run(kubernetes, withValues(skipDrill, warning, production));
+      var _ =
+          trial.await(
+              SCHEDULE, "it is content", schedule -> !schedule.path("status").has("warnings"));
       kubernetes.apply("StoreCluster", "drill", restore);
       var _ = trial.awaitEndpoint("drill");
-      // A restored backup is TIMELINE/SEQUENCE/...; the outlived timeline is only named.
+      // A restored backup is TIMELINE/SEQUENCE/...; the drill is only named.
       assertThat(kubernetes.storeCluster("drill").at("/status/restoredFrom").toString())
-          .contains(production + "/", "not restored: " + drill)
+          .contains(production + "/")
           .doesNotContain(drill + "/");
       kubernetes.kubectl("delete", "kvc/drill");
 
       try (LocalKubernetes elsewhere = kubernetes.withNamespace("moved")) {
         String moved = applyAndWrite(elsewhere, destination);
-        String advice =
-            new BackupFixture(elsewhere).awaitReason("storebackupschedules/orders", "Forked");
+        String advice = new BackupFixture(elsewhere).awaitReason(SCHEDULE, "Forked");
         assertThat(advice).contains(production + "/", "], by: " + moved + "}", "spec.purpose");
-        String ends =
-            advice.replaceFirst("(?s).*timelines: \\[(.*?)].*", "$1").replace(",", "\",\"");
-        assertThat(
-                run(
-                    elsewhere,
-                    supersede.replace("d41d8c-1/7/48190", ends).replace("3f9c2a-1", moved)))
-            .contains("condition met");
+        assertThat(run(elsewhere, withValues(supersede, advice, moved))).contains("condition met");
         elsewhere.kubectl("delete", "kvc,kvbs", "--all");
       }
     }
+  }
+
+  @Test
+  void clusterThatBeganEmpty_isToldOfTheRealBackups_andARestoreBringsThem() throws IOException {
+    try (S3Server s3 = new S3Server(directory)) {
+      var _ = s3.createBucket("backups");
+      String destination = BackupFixture.bucket(s3, "backups");
+      String production = applyAndWrite(kubernetes, destination);
+      kubernetes.kubectl("delete", "kvc,kvbs", "--all");
+
+      trial.applyCluster("empty");
+      applySchedule(kubernetes, "empty", destination);
+      assertThat(trial.awaitReason(SCHEDULE, "Forked"))
+          .contains("no client has written", production, "kubectl kvorum restore empty")
+          .doesNotContain("supersede");
+
+      var _ = run(kubernetes, "kubectl kvorum restore empty --yes\n");
+      try (var store = new StoreContents(trial.awaitEndpoint("empty"))) {
+        assertThat(store.keys(store.revision())).hasSize(1);
+      }
+      var _ = trial.awaitReason(SCHEDULE, "BackedUp");
+    }
+  }
+
+  /// The manual's commands, with the values that a schedule has given.
+  private static String withValues(String block, String advice, String own) {
+    String ends = advice.replaceFirst("(?s).*timelines: \\[(.*?)].*", "$1").replace(",", "\",\"");
+    return block.replace("d41d8c-1/7/48190", ends).replace("3f9c2a-1", own);
   }
 
   /// Applies production's manifests, and returns the timeline in which a write was saved.
@@ -89,17 +122,19 @@ final class RestoreDrillIT {
     site.applyCluster(
         "orders", "bootstrap: {restore: {ifEmpty: StartEmpty, %s}}".formatted(destination));
     write(site);
+    applySchedule(in, "orders", destination);
+    return site.await(
+            SCHEDULE, "it has a backup", schedule -> schedule.path("status").has("lastBackup"))
+        .at("/status/lastBackup/timeline")
+        .asText();
+  }
+
+  private static void applySchedule(Kubernetes in, String cluster, String destination) {
     in.apply(
         "StoreBackupSchedule",
         "orders",
-        "clusterRef: {name: orders}, schedule: '0 0 29 2 *', deltas: {interval: 10s}, retention: {keepLast: 1}, verification: {mode: Disabled}, "
-            + destination);
-    return site.await(
-            "storebackupschedules/orders",
-            "it has a backup",
-            schedule -> schedule.path("status").has("lastBackup"))
-        .at("/status/lastBackup/timeline")
-        .asText();
+        "clusterRef: {name: %s}, schedule: '0 0 29 2 *', deltas: {interval: 10s}, retention: {keepLast: 1}, verification: {mode: Disabled}, %s"
+            .formatted(cluster, destination));
   }
 
   private static void write(BackupFixture site) {

@@ -487,7 +487,10 @@ final class AncestryTest {
   void restoreInPlace_ofAnEmptyStore_takesNeitherItsOwnBackupNorAStrangers() {
     var empty = new Cluster("e");
     empty.owner = "other";
-    empty.save(Run.FULL);
+    assertThat(empty.save(Run.FULL).warnings())
+        .singleElement()
+        .asString()
+        .contains("no client", "a-1 (");
     assertThatThrownBy(() -> inPlace("e", OptionalLong.empty()))
         .hasMessageContainingAll("choose a timeline", "a-1 (");
 

@@ -16,8 +16,7 @@ record TimelineAdvice(Ancestry all, Timeline own) {
       return "";
     }
     if (all.isEmpty(own)) {
-      return "no client has written to this cluster, while the destination has the backups of %s. Restores pass over this cluster's backups. If it is meant to be empty, use another destination"
-          .formatted(Ancestry.describe(forks));
+      return emptyBeside(forks);
     }
     return "this cluster is saved in timeline %s, but the newest may be %s. If this cluster is a drill, say so (--drill). Only if it has all the data that you need, give up those backups: %s"
         .formatted(own.id(), Ancestry.describe(forks), supersede(all.rivals(own)));
@@ -25,6 +24,10 @@ record TimelineAdvice(Ancestry all, Timeline own) {
 
   List<String> warnings() {
     var warnings = new ArrayList<String>();
+    // They may be another cluster's, or this one's from before it got another name.
+    if (all.isEmpty(own) && !own.isDrill() && fork().isEmpty() && !all.candidates().isEmpty()) {
+      warnings.add(emptyBeside(all.candidates()));
+    }
     List<Timeline> presumed = all.presumedGone(own);
     if (!presumed.isEmpty() && !own.isDrill()) {
       warnings.add(
@@ -43,6 +46,11 @@ record TimelineAdvice(Ancestry all, Timeline own) {
                           .toList())));
     }
     return warnings;
+  }
+
+  private static String emptyBeside(List<Timeline> others) {
+    return "no client has written to this cluster, while the destination has the backups of %s. If it is meant to be empty, give it a destination of its own. Otherwise restore those"
+        .formatted(Ancestry.describe(others));
   }
 
   private String supersede(List<Timeline> others) {
