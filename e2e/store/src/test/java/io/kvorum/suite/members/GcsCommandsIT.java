@@ -32,6 +32,7 @@ final class GcsCommandsIT {
         var from =
             new MemberCluster(Product.KVORUM, Files.createDirectory(directory.resolve("from")), 1)
                 .start()) {
+      from.succeed("put", "key", "1");
       String[] backup = {"backup", URI, "--endpoints=" + from.endpoints()};
       assertThat(ctl(gcs, backup).environment("NO_GCE_CHECK", "true").run(BOUND).errors())
           .contains("found no credentials for Google Cloud Storage");

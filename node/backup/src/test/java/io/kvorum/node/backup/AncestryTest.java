@@ -19,6 +19,7 @@ import io.kvorum.node.backup.save.BackupOutcome;
 import io.kvorum.node.backup.save.BackupRequest;
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Seeds;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -1119,6 +1120,15 @@ final class AncestryTest {
     production.live(2);
     assertThat(candidates()).containsExactly("c-1");
     assertThat(backups("a-1")).hasSize(3);
+  }
+
+  @Test
+  void manifest_hasTheListsThatTheFirstReleaseRequires() {
+    BackupName last = backups("a-1").getLast();
+
+    assertThat(fixture.destination.objects.get("a/" + last.manifestObject()))
+        .asString(StandardCharsets.UTF_8)
+        .containsIgnoringWhitespaces("\"branches\": {\"outlived\": [], \"living\": []}");
   }
 
   @Test

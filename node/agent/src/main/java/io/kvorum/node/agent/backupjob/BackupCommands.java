@@ -127,7 +127,7 @@ public final class BackupCommands {
       throws IOException {
     try (Destination destination = run.flags().open(run.uri());
         RemoteMember store = FollowerChoice.choose(run)) {
-      V2Keys unsaved = store.unsavedV2Keys(run.invocation().settings().tls());
+      V2Keys unsaved = store.unsavedV2Keys();
       run.progress("listing " + destination.uri(""));
       Archiver archiver = archiver(run, destination, store);
       if (unsaved instanceof V2Keys.Some) {

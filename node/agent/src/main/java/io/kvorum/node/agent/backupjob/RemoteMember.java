@@ -99,7 +99,7 @@ record RemoteMember(
     return EtcdUptime.of(client.endpoint(), tls, timeout);
   }
 
-  V2Keys unsavedV2Keys(ClientConfig.Tls tls) {
+  V2Keys unsavedV2Keys() {
     return new V2Probe(client.stream(), client.endpoint(), tls, timeout).unsaved();
   }
 
