@@ -233,3 +233,4 @@ nav:
           - decisions/0021-the-store-records-its-ancestry.md
           - decisions/0022-members-compare-their-lineage.md
           - decisions/0023-closed-by-default.md
+          - decisions/0024-silence-decides-nothing.md

@@ -691,9 +691,7 @@ spec:
                 - time
                 type: object
               warnings:
-                description: Values in the spec that apply, but usually are a mistake,
-                  and other timelines in the destination that a restore would have
-                  to choose from.
+                description: Values in the spec that apply, but usually are a mistake.
                 items:
                   properties:
                     message:
