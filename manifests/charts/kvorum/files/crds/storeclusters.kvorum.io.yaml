@@ -142,8 +142,9 @@ spec:
                     the others' keys
                   rule: self.enabled || !has(self.tenants)
               bootstrap:
-                description: 'The data that a new cluster starts with. It is ignored
-                  afterwards, except that a standby needs importFrom. Default: none.'
+                description: 'The data that a new cluster starts with. A cluster that
+                  began empty follows an edit of restore until a client writes. A
+                  standby needs importFrom until its cut-over. Default: none.'
                 properties:
                   importFrom:
                     description: Starts the cluster as a standby of a running etcd

@@ -107,7 +107,7 @@ public record StoreClusterSpec(
     @Default("{}") @JsonPropertyDescription("Customizes the Service that clients connect to.")
         ServiceSpec service,
     @JsonPropertyDescription(
-            "The data that a new cluster starts with. It is ignored afterwards, except that a standby needs importFrom. Default: none.")
+            "The data that a new cluster starts with. A cluster that began empty follows an edit of restore until a client writes. A standby needs importFrom until its cut-over. Default: none.")
         @Nullable BootstrapSpec bootstrap,
     @Size(max = 16)
         @JsonDeserialize(as = LinkedHashSet.class)

@@ -47,7 +47,7 @@ public final class EmptyStart {
     if (known.written()) {
       return new Finding(
           Reason.STARTED_EMPTY,
-          "the cluster began empty, and clients have written to it, so the edit of spec.bootstrap.restore restores nothing; to replace their data with a backup, run "
+          "the cluster began empty, and clients have written to it, so the edit of spec.bootstrap.restore restores nothing; only if you want a backup in place of their data, run "
               + restore);
     }
     String place = known.detail().replaceFirst("^nothing: (.*) was empty$", "$1");
