@@ -9,10 +9,9 @@
 {{- $_ := set $spec.service "name" (tpl . $) }}
 {{- end }}
 
-{{- /* A cluster that has lost its volumes starts from its backups. A drill that finds none has failed. */}}
+{{- /* A cluster that has lost its volumes starts from its backups. One that exists ignores this. */}}
 {{- if and .Values.backups.destination (not $spec.bootstrap) }}
-{{- $ifEmpty := ternary "Fail" "StartEmpty" (eq (default "" .Values.backups.purpose) "Drill") }}
-{{- $_ := set $spec "bootstrap" (dict "restore" (dict "ifEmpty" $ifEmpty)) }}
+{{- $_ := set $spec "bootstrap" (dict "restore" (dict "ifEmpty" "StartEmpty")) }}
 {{- end }}
 
 {{- /* A restore that names no source reads the chart's own backups, with the identity of their Jobs. */}}

@@ -129,7 +129,7 @@ final class ChartsIT {
           enabled: false                | null                                      | {restore: {destination: OWN, ifEmpty: StartEmpty}}
           enabled: true                 | {importFrom: null}                        | {restore: {destination: OWN, ifEmpty: StartEmpty}}
           enabled: true, job: {image: i} | {}                                       | {restore: {destination: OWN, ifEmpty: StartEmpty, job: {image: i}}}
-          enabled: true, purpose: Drill | null                                      | {restore: {destination: OWN, ifEmpty: Fail}}
+          enabled: true, purpose: Drill | {restore: {ifEmpty: Fail}}                | {restore: {destination: OWN, ifEmpty: Fail}}
           enabled: true                 | {restore: {}}                             | {restore: {destination: OWN}}
           enabled: true                 | {restore: {at: {revision: 3}}}            | {restore: {destination: OWN, at: {revision: 3}}}
           enabled: true                 | {restore: {backupRef: {name: b}}}         | {restore: {backupRef: {name: b}}}
