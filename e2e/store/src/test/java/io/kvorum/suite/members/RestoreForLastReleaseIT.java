@@ -43,6 +43,42 @@ final class RestoreForLastReleaseIT {
     }
   }
 
+  @Test
+  void formerDestination_stopsARestore_andStillServesTheLastRelease() {
+    String endpoints = "--endpoints=" + url;
+    try (Program member = oldMember("member")) {
+      awaitHealth(member);
+      ctl("put", "key", "old", endpoints, "--command-timeout=1m");
+      ctl("backup", "old", "--delta", endpoints, "--command-timeout=1m");
+
+      assertThat(
+              ctl(
+                  "backup",
+                  "release",
+                  "old",
+                  "--continued-at=s3://new",
+                  endpoints,
+                  "--command-timeout=1m"))
+          .contains("no longer keeps", "now stops");
+      assertThat(
+              Program.kvorum("ctl", "restore", "old", "--data-dir=a")
+                  .in(directory)
+                  .run(BOUND)
+                  .errors())
+          .contains("continue in s3://new");
+      ctl("restore", "old", "--revision=2", "--data-dir=named");
+      oldCtl("restore", "old", "--data-dir=by-last-release");
+
+      oldCtl("backup", "old", "--keep-last=1", endpoints, "--command-timeout=1m");
+      ctl("restore", "old", "--data-dir=after-the-return");
+    }
+  }
+
+  private void oldCtl(String... arguments) {
+    Program.Result result = Releases.last().kvorum("ctl").with(arguments).in(directory).run(BOUND);
+    assertThat(result.exitCode()).as(result.errors()).isZero();
+  }
+
   private Program oldMember(String data) {
     return Releases.last()
         .kvorum(
