@@ -22,14 +22,20 @@ public final class OtherDataRules {
   public static Stream<Step> mark(Situation s) {
     return s.observed().members().stream()
         .filter(member -> !s.observed().leftovers().otherData().contains(member.name()))
-        .filter(member -> DataSafety.holdsOtherData(s, member) || hasLeftAsAnotherCluster(member))
+        .filter(member -> DataSafety.holdsOtherData(s, member) || hasLeftOtherData(member))
         .flatMap(OtherDataRules::mark);
   }
 
-  /// Until a member is removed for it, such an answer may come from a reused address.
-  private static boolean hasLeftAsAnotherCluster(ObservedMember member) {
+  /// Whether a removed member answers for another cluster, or somebody has put another claim in the
+  /// place of its own. Until it is removed for that, the answer may come from a reused address.
+  private static boolean hasLeftOtherData(ObservedMember member) {
+    String recorded = member.record().volumeUid();
     return member.record().phase() == MemberPhase.REMOVED
-        && member.health() instanceof MemberHealth.WrongCluster;
+        && (member.health() instanceof MemberHealth.WrongCluster
+            || (recorded != null
+                && member.volume()
+                    instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume)
+                && !recorded.equals(volume.uid())));
   }
 
   private static Stream<Step> mark(ObservedMember member) {

@@ -105,7 +105,7 @@ final class MixedVolumesSimulationTest {
     run();
 
     assertThat(world.members()).containsExactly("demo-1", "demo-2", "demo-4");
-    assertThat(volume("demo-3").markedAsOtherData).isEqualTo(inItsClaim);
+    assertThat(volume("demo-3").markedAsOtherData).isTrue();
     assertThat(status().warnings()).anyMatch(each -> each.message().contains("demo-3 are kept"));
   }
 
