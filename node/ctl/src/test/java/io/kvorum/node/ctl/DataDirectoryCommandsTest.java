@@ -173,6 +173,24 @@ final class DataDirectoryCommandsTest {
     assertThat(restore.apply(2).errors()).contains("127.0.0.1:1");
   }
 
+  @Test
+  void newestBackupOfAFormerDestination_isRestoredOnlyByName() throws IOException {
+    Path backup = directory.resolve("empty.db");
+    BackupFile.writeEmpty(backup);
+    Path archive = Files.createDirectory(directory.resolve("archive"));
+    String old = directory.resolve("old").toString();
+    succeed("restore", backup.toString(), data("old"));
+    succeed("restore", old, "--from-data-dir", "--save-to=" + archive, data("copy"));
+    String id = Objects.requireNonNull(archive.toFile().list())[0];
+    Path records = Files.createDirectory(archive.resolve(id).resolve("continued"));
+    Files.writeString(records.resolve("after-1-at-0"), "s3://new/orders\n");
+
+    assertThat(CommandRun.of("restore", archive.toString(), "--or-empty", data("a")).errors())
+        .contains("continue in s3://new/orders", "(--cluster-id): " + id + "-1");
+    assertThat(directory.resolve("a")).doesNotExist();
+    succeed("restore", archive.toString(), "--cluster-id=" + id + "-1", data("b"));
+  }
+
   /// After two restores, nobody remembers which ID the cluster had at a time.
   @Test
   void timeBeforeATimeline_isAnsweredWithTheOneThatHasIt() throws IOException {

@@ -154,7 +154,7 @@ sealed interface RestoreSource extends AutoCloseable {
 
     @Override
     public boolean startsEmpty() {
-      return run.flags().values().on("or-empty") && new ArchiveListing(destination).hasNoData();
+      return run.flags().values().on("or-empty") && MovedBackups.allowEmptyStart(listing());
     }
 
     @Override

@@ -16,6 +16,18 @@ public final class MovedBackups {
 
   private MovedBackups() {}
 
+  /// Whether a destination has no data. It fails if a store that was empty here has been written to
+  /// since, and is saved elsewhere.
+  public static boolean allowEmptyStart(ArchiveListing listing) {
+    if (!listing.hasNoData()) {
+      return false;
+    }
+    for (Timeline empty : listing.named("")) {
+      var _ = check(listing, listing.catalog(empty), "", new RestorePoint.Newest(), "");
+    }
+    return true;
+  }
+
   /// Fails if the backups go on elsewhere, unless the restore names its timeline, its backup, or a
   /// point that is here.
   ///
