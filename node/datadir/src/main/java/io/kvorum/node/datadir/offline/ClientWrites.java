@@ -4,6 +4,7 @@ import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.etcdformat.BackupContents;
 import io.kvorum.node.etcdformat.V2Summary;
 import io.kvorum.node.net.users.ManagedUsers;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -35,17 +36,18 @@ public final class ClientWrites {
     return usersCount ? unmanagedUser(store.usersAndRoles()) : Optional.empty();
   }
 
-  private static Optional<String> unmanagedUser(Accounts.Copy accounts) {
+  static Optional<String> unmanagedUser(Accounts.Copy accounts) {
     Set<String> owned =
         accounts.roles().stream()
             .filter(role -> !role.owner().isEmpty())
             .map(role -> role.name())
             .collect(Collectors.toSet());
-    return accounts.users().stream()
-        .map(user -> user.name())
+    List<String> names = accounts.users().stream().map(user -> user.name()).toList();
+    // A restore's Job makes root with the other built-in users, before the operator can own them.
+    boolean hasBuiltIn = names.stream().anyMatch(name -> name.startsWith(ManagedUsers.RESERVED));
+    return names.stream()
         .filter(name -> !owned.contains(ManagedUsers.ROLE + ManagedUsers.withoutRotation(name)))
-        // A restore's Job makes the built-in users before the operator can own them.
-        .filter(name -> !ManagedUsers.isReserved(name))
+        .filter(name -> !(hasBuiltIn && ManagedUsers.isReserved(name)))
         .findFirst()
         .map(name -> "the user " + name);
   }
