@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.node.backup.ArchiveFixture.Run;
+import io.kvorum.node.backup.catalog.Ancestry;
 import io.kvorum.node.backup.catalog.ArchiveListing;
 import io.kvorum.node.backup.catalog.ArchiveWriter;
 import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.backup.catalog.BackupName;
 import io.kvorum.node.backup.catalog.ClusterDirectory;
+import io.kvorum.node.backup.catalog.NewerBackups;
 import io.kvorum.node.backup.catalog.Timeline;
 import io.kvorum.node.backup.destination.DestinationException;
 import io.kvorum.node.backup.restore.RestorePoint;
@@ -136,6 +138,23 @@ final class AncestryTest {
     fixture = new ArchiveFixture(directory);
     production = new Cluster("a");
     production.live(3);
+  }
+
+  @Test
+  void oldVolumes_areOutdated_ifTheyAreBehindOrSucceeded() {
+    Ancestry before = new ArchiveListing(fixture.destination).ancestry();
+    long revision = before.candidates().getFirst().revision();
+    assertThat(NewerBackups.than(before, "a", revision, false)).isEmpty();
+    assertThat(NewerBackups.than(before, "a", revision - 1, true)).hasSize(1);
+    // One store began empty beside these backups, and the other is a copy with its own archive.
+    assertThat(NewerBackups.than(before, "e", revision + 1, false)).hasSize(1);
+    assertThat(NewerBackups.than(before, "c", revision - 1, true)).isEmpty();
+
+    production.restored("b").atHome().live(1);
+    Ancestry after = new ArchiveListing(fixture.destination).ancestry();
+    assertThat(NewerBackups.than(after, "a", revision, true))
+        .map(Timeline::clusterId)
+        .containsExactly("b");
   }
 
   /// The operator's worlds only model how a store proves its past. Here the real code does it.
