@@ -31,7 +31,10 @@ final class RestoreChecksTest {
         "--operator-password-file=" + password);
 
     String report = "--result-file=" + result;
-    CommandRun.of("backup", "unneeded", data, "--revision=8", "--name=demo-1", report);
+    assertThat(
+            CommandRun.of("backup", "unneeded", data, "--revision=8", "--name=demo-1", report)
+                .errors())
+        .doesNotContain("Error");
     assertThat(JsonTrees.parseObject(Files.readString(result)).path("uri").asText())
         .isEqualTo("demo-1");
     CommandRun.of("backup", "unneeded", data, "--revision=1", report);

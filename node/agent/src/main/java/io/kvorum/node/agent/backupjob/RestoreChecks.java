@@ -80,7 +80,7 @@ final class RestoreChecks {
 
   private static ArchiveReport requireUnwritten(ArchiveRun run) throws IOException {
     Path directory = Path.of(run.uri()).toAbsolutePath();
-    Path copy = new RestoreSource.FromDataDirectory(run, directory).fetch(new ArchiveReport());
+    Path copy = new RestoreSource.FromDataDirectory(run, directory).copy();
     Optional<String> written;
     try (BackupFile file = BackupFile.open(copy)) {
       written =

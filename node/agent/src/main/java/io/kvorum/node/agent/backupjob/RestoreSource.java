@@ -392,15 +392,9 @@ sealed interface RestoreSource extends AutoCloseable {
 
     @Override
     public Path fetch(ArchiveReport report) {
-      String expected = run.flags().clusterId("expect-cluster-id");
       Path file = run.work().newPath("survivor.db");
-      Survivor saved = isOfEtcd() ? copyOfEtcd(file, expected) : save(file);
+      Survivor saved = copyMember(file);
       String clusterId = saved.clusterId();
-      if (!expected.isEmpty() && !expected.equals(clusterId)) {
-        throw ArchiveFlags.invalid(
-            "%s belongs to cluster %s, not %s; choose a member of that cluster"
-                .formatted(directory, clusterId, expected));
-      }
       put(report, clusterId, saved.time());
       String saveTo = run.flags().values().text("save-to");
       if (!saveTo.isEmpty()) {
@@ -430,6 +424,25 @@ sealed interface RestoreSource extends AutoCloseable {
     public void describe(long revision, ArchiveReport report) {
       MemberSummary member = new OfflineWork(run).inspect(directory);
       put(report, Long.toHexString(member.identity().clusterId()), member.contents().time());
+    }
+
+    /// Returns the member's data as a file in etcd's format, and does nothing else.
+    Path copy() {
+      Path file = run.work().newPath("survivor.db");
+      var _ = copyMember(file);
+      return file;
+    }
+
+    private Survivor copyMember(Path file) {
+      String expected = run.flags().clusterId("expect-cluster-id");
+      Survivor saved = isOfEtcd() ? copyOfEtcd(file, expected) : save(file);
+      String clusterId = saved.clusterId();
+      if (!expected.isEmpty() && !expected.equals(clusterId)) {
+        throw ArchiveFlags.invalid(
+            "%s belongs to cluster %s, not %s; choose a member of that cluster"
+                .formatted(directory, clusterId, expected));
+      }
+      return saved;
     }
 
     private Survivor save(Path file) {
