@@ -477,7 +477,7 @@ final class Chores {
         Serialization.unmarshal(
             """
             metadata: {name: nightly, namespace: default, generation: %d}
-            spec: {clusterRef: {name: demo}, destination: {s3: {bucket: safe}}, schedule: '*/%d * * * *',
+            spec: {clusterRef: {name: demo}, destination: {s3: {bucket: safe, prefix: orders}}, schedule: '*/%d * * * *',
                    deltas: {mode: %s}, verification: {mode: Disabled}}
             """
                 .formatted(++serial, pick(List.of(10, 20)), pick(List.of("Enabled", "Disabled"))),
@@ -501,11 +501,14 @@ final class Chores {
     var _ = world.bucket.save(cluster, random.nextBoolean(), sim().now, FakeBucket.NO_CRASH);
   }
 
-  /// The drill runs beside production for a while, and is then deleted. After one that was not
-  /// declared, the manual asks for two backups.
+  /// The drill runs beside production for a while, and is then deleted. If it was not declared and
+  /// has left writes in the bucket, the manual says to supersede it.
   private void drill() {
     world.settle();
+    world.backups.write();
+    backUpNow();
     FakeBucket.Cluster drill = world.bucket.restore();
+    FakeBucket.Data copied = drill.data;
     drill.isDeclaredDrill = random.nextBoolean();
     world.note(drill.isDeclaredDrill ? "declared" : "undeclared");
     for (int left = random.nextInt(1, 4); left > 0; left--) {
@@ -520,9 +523,8 @@ final class Chores {
     }
     if (random.nextBoolean()) {
       world.bucket.deleteAll(drill);
-    }
-    if (!drill.isDeclaredDrill) {
-      backUpNow();
+    } else if (!drill.isDeclaredDrill && !drill.data.equals(copied)) {
+      world.backups.cluster().supersedeForks();
       backUpNow();
     }
   }

@@ -301,6 +301,17 @@ public final class ClusterSimulation {
         desired.dataLossAcknowledgedFor());
   }
 
+  /// Sets a real `spec.bootstrap.restore`, or removes it if the text is empty.
+  void restoreAs(String spec) {
+    recoveries.restoreSpec = spec;
+    restoreFrom(spec.isEmpty() ? null : spec);
+    recoveries.mustRestore = !spec.isEmpty();
+    edit(
+        StatusChecker.settings(this).desired().restore(),
+        desired.suspendedMembers(),
+        desired.dataLossAcknowledgedFor());
+  }
+
   void suspend(String member) {
     edit(
         desired.restore(),

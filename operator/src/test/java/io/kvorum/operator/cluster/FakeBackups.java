@@ -23,8 +23,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -33,14 +35,8 @@ import org.jspecify.annotations.Nullable;
 /// Invariant: a cluster that serves and has no backup gets one at once, unless a run has failed or
 /// the schedule says otherwise.
 final class FakeBackups {
-  private static final ScheduleSettings USUAL =
-      new ScheduleSettings(
-          Serialization.unmarshal(
-              """
-              metadata: {name: nightly, namespace: default, generation: 1}
-              spec: {clusterRef: {name: demo}, destination: {s3: {bucket: safe}}, schedule: '*/20 * * * *', verification: {mode: Disabled}}
-              """,
-              StoreBackupSchedule.class));
+  /// By their prefix.
+  private static final Map<String, ScheduleSettings> USUAL = new ConcurrentHashMap<>();
 
   private FakeBucket bucket;
   private final ClusterSimulation world;
@@ -48,7 +44,7 @@ final class FakeBackups {
   /// The drills and clones that run elsewhere, of which only the backups are simulated.
   private final List<FakeBucket.Cluster> copies = new ArrayList<>();
 
-  private ScheduleSettings settings = USUAL;
+  private ScheduleSettings settings = usual(ClusterFile.PRODUCTION.prefix());
   private Optional<ScheduleState> memory = Optional.empty();
   private FakeBucket.Cluster cluster;
   private FakeBucket.Data oldVolumes = FakeBucket.Data.EMPTY;
@@ -72,6 +68,24 @@ final class FakeBackups {
     world.backups = this;
   }
 
+  private static ScheduleSettings usual(String prefix) {
+    return USUAL.computeIfAbsent(
+        prefix,
+        _ ->
+            new ScheduleSettings(
+                Serialization.unmarshal(
+                    """
+                    metadata: {name: nightly, namespace: default, generation: 1}
+                    spec: {clusterRef: {name: demo}, destination: {s3: {bucket: safe, prefix: %s}}, schedule: '*/20 * * * *', verification: {mode: Disabled}}
+                    """
+                        .formatted(prefix),
+                    StoreBackupSchedule.class)));
+  }
+
+  Optional<ScheduleState> memory() {
+    return memory;
+  }
+
   FakeBucket.Cluster cluster() {
     return cluster;
   }
@@ -83,6 +97,11 @@ final class FakeBackups {
 
   void apply(StoreBackupSchedule schedule) {
     settings = new ScheduleSettings(schedule);
+    wakeAt = Instant.MIN;
+  }
+
+  void usePrefix(String prefix) {
+    settings = usual(prefix);
     wakeAt = Instant.MIN;
   }
 
@@ -112,6 +131,9 @@ final class FakeBackups {
       return;
     }
     follow();
+    if (world.recoveries.keepsClientsOut()) {
+      return;
+    }
     ScheduleDecision decision = plan(List.of());
     if (decision.create().isPresent()) {
       decision = plan(List.of(run(decision.create().orElseThrow())));
@@ -120,7 +142,7 @@ final class FakeBackups {
     assertThat(
             decision.memory().savedAt().isPresent()
                 || decision.memory().fullDueSince() != null
-                || !settings.equals(USUAL))
+                || !USUAL.containsValue(settings))
         .as("a first backup is made or owed")
         .isTrue();
   }
@@ -231,8 +253,7 @@ final class FakeBackups {
       copy.site = cluster.site;
       cluster = copy.savingTo(bucket);
     } else {
-      cluster.replace(copy.data);
-      cluster.ancestors.addAll(copy.ancestors);
+      cluster.replaceWith(copy);
     }
     restored = null;
   }

@@ -139,6 +139,15 @@ final class FakeBucket {
       data = new Data(next.writes(), data.revision() + 1_000, next.savedAt());
     }
 
+    /// A restore in place brings the data of a Job's copy.
+    void replaceWith(Cluster copy) {
+      replace(copy.data);
+      data = copy.data;
+      ancestors.addAll(copy.ancestors);
+      original = copy.original;
+      restoredBackups = copy.restoredBackups;
+    }
+
     /// A person writes what the status suggests, for a fork or for drills that are gone.
     void supersedeForks() {
       superseded =
@@ -343,7 +352,7 @@ final class FakeBucket {
             1,
             0,
             BackupName.tag(cluster.owner),
-            newId());
+            BackupName.tag(newId()));
     truth.put(name, new Data(cluster.data.writes(), revision, now));
     return name;
   }
@@ -384,7 +393,10 @@ final class FakeBucket {
             .mapToLong(BackupName::sequence)
             .min()
             .orElse(0);
-    boolean hasKeys = backups.isEmpty() || !data(backups.getLast()).writes().isEmpty();
+    boolean hasKeys =
+        backups.isEmpty()
+            || !data(backups.getLast()).writes().isEmpty()
+            || backups.getFirst().revision() != backups.getLast().revision();
     return new Timeline(
         from.clusterId(),
         from.number(),

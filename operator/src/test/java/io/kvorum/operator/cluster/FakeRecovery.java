@@ -106,6 +106,9 @@ final class FakeRecovery {
 
   final FakeChecks checks;
 
+  /// `spec.bootstrap.restore` as the status sees it, if the cluster has one.
+  String restoreSpec = "{destination: {s3: {bucket: safe}}}";
+
   /// The revision that the members report; 0 if it does not matter.
   long revision;
 
@@ -241,6 +244,13 @@ final class FakeRecovery {
       return recorded == null || recorded.record().volumeUid() == null;
     });
     return names;
+  }
+
+  /// Whether adopted volumes have yet to be compared with the backups. The cluster is `Forming`.
+  boolean keepsClientsOut() {
+    ClusterRecord record = kubernetes.clusterRecord;
+    return record.origin().keepsClientsOut()
+        || (record.clusterId() == null && world.desired.restore() != null);
   }
 
   boolean hasJobs() {

@@ -2,9 +2,9 @@ package io.kvorum.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.crds.Api;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StorageSpec;
+import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.StoreOperationSpec.Fence;
 import io.kvorum.node.proto.standby.StandbyRecord;
 import io.kvorum.node.proto.standby.StandbyState;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A cluster with users and a schedule, in which only ordinary things happen. People do the
 /// [Chores] of the manual in any order, and often begin one before the last has ended. Nobody
-/// answers a status.
+/// answers a status, until in some worlds they make one of the [Mistakes].
 ///
 /// Invariants, besides those of the parts: the cluster is never `Stalled`, and its schedule never
 /// `Forked`; no rollout stops a voter whose next Pod cannot run; every StoreOperation succeeds; it
@@ -55,11 +55,20 @@ public final class OrdinaryWorld {
   /// The accounts as they were at each time, for the backups of that time.
   private final NavigableMap<Instant, FakeUsers.Backup> accounts = new TreeMap<>();
 
-  final FakeBucket bucket = new FakeBucket();
+  /// Where the schedule saves.
+  FakeBucket bucket = new FakeBucket();
+
+  final Owner owner = new Owner(this);
   final FakeUsers users;
   ClusterSimulation sim;
   FakeBackups backups;
   private StatusChecker status;
+
+  /// The mistake that follows the chores, if any.
+  final Mistakes.@Nullable Kind mistake;
+
+  /// Set while a mistake is made and corrected.
+  boolean allowsQuestions;
 
   /// Set while the cluster imports from etcd.
   private @Nullable CutOverSimulation standby;
@@ -99,6 +108,8 @@ public final class OrdinaryWorld {
     backups = new FakeBackups(bucket, sim);
     status = newStatus();
     accounts.put(Instant.MIN, users.save());
+    Mistakes.Kind[] kinds = Mistakes.Kind.values();
+    mistake = random.nextInt(3) == 0 ? kinds[random.nextInt(kinds.length)] : null;
   }
 
   private ClusterSimulation newCluster(int replicas, boolean runsEtcd) {
@@ -118,7 +129,9 @@ public final class OrdinaryWorld {
 
   private StatusChecker newStatus() {
     var checker = new StatusChecker(sim, observed -> observed);
-    checker.expectNoHelp();
+    if (!allowsQuestions) {
+      checker.expectNoHelp();
+    }
     return checker;
   }
 
@@ -146,11 +159,13 @@ public final class OrdinaryWorld {
       chores.doAny();
       maybeWait();
     }
-    loseEverything();
-    if (random.nextBoolean()) {
-      chores.doAny();
+    if (mistake != null) {
+      new Mistakes(random, this).make(mistake);
+    } else if (random.nextBoolean()) {
       loseEverything();
+      chores.doAny();
     }
+    loseEverything();
     users.checkEnd();
   }
 
@@ -222,32 +237,56 @@ public final class OrdinaryWorld {
       note("a write");
       backups.write();
     }
-    runFor(backups.makesDeltas() ? DELTA_PERIOD : FULL_PERIOD);
+    awaitSchedule();
     restoreFromGit();
+  }
+
+  void awaitSchedule() {
+    runFor(backups.makesDeltas() ? DELTA_PERIOD : FULL_PERIOD);
+  }
+
+  /// From now on the status may call a person, and the schedule may say `Forked`.
+  void allowQuestions() {
+    allowsQuestions = true;
+    status = newStatus();
+  }
+
+  void expectNoQuestions() {
+    allowsQuestions = false;
+    status.expectNoHelp();
   }
 
   private void restoreFromGit() {
     note("a disaster");
-    assertThat(bucket.candidates()).as("the timelines that a restore could take").hasSize(1);
+    // A store that no client has written to is no candidate, and begins empty again.
+    assertThat(bucket.candidates())
+        .as("the timelines that a restore could take")
+        .hasSizeBetween(backups.cluster().data.writes().isEmpty() ? 0 : 1, 1);
     FakeBucket.Cluster lost = backups.cluster();
-    ClusterSimulation before = sim;
-    sim = newCluster(before.desired.replicas(), before.desired.runsEtcd());
-    sim.now = before.now;
-    sim.afterTick = this::follow;
-    sim.decide(StorageSpec.ExistingVolumes.ADOPT);
-    sim.restoreFrom("the bucket");
-    bucket.sites.clear();
-    backups = new FakeBackups(bucket, sim);
-    backups.cluster().site = lost.site;
-    status = newStatus();
-    clusterId = "";
+    owner.install(owner.file(), lost.site);
     settle();
     assertThat(backups.cluster().data.writes())
         .as("the writes that the manifests from Git restore")
         .isEqualTo(lost.data.writes());
-    assertThat(backups.cluster().data.revision() + Api.DEFAULT_BUMP)
-        .as("the revision after a restore with the manual's bumpRevision")
-        .isGreaterThan(lost.data.revision());
+    if (!lost.data.writes().isEmpty()) {
+      assertThat(backups.cluster().data.revision())
+          .as("the revision after a restore")
+          .isGreaterThan(lost.data.revision());
+    }
+  }
+
+  /// Another Kubernetes, or the same one without any object or volume, takes the place of this one.
+  void startAnew(FakeBucket destination, String site) {
+    ClusterSimulation before = sim;
+    sim = newCluster(before.desired.replicas(), before.desired.runsEtcd());
+    sim.now = before.now;
+    sim.afterTick = this::follow;
+    bucket = destination;
+    bucket.sites.clear();
+    backups = new FakeBackups(bucket, sim);
+    backups.cluster().site = site;
+    status = newStatus();
+    clusterId = "";
   }
 
   /// All members but one are lost for good. The status may call a person.
@@ -277,19 +316,26 @@ public final class OrdinaryWorld {
     steps.clear();
     Consumer<List<Step>> check = standby == null ? predict() : _ -> {};
     pass();
-    runUntil(() ->
-        lastStep instanceof Step.Done
-            && sim.converged()
-            && (!sim.certificates.inUse || sim.certificates.isSettled())
-            && (standby != null || users.settled())
-            // A node that has just arrived may make a move due.
-            && (standby != null || planner.apply(sim.desired, sim.observe()) instanceof Step.Done));
+    runUntil(this::isAtRest);
     check.accept(steps);
     status.requireHealthy();
     assertThat(sim.kubernetes.requests.values())
         .as("the StoreOperations")
         .allMatch(request -> request.progress().phase() == OperationRequest.Phase.SUCCEEDED);
     assertThat(users.complained).as("a StoreUser or spec.auth has reported a problem").isFalse();
+  }
+
+  boolean isAtRest() {
+    return lastStep instanceof Step.Done
+        && sim.converged()
+        && (!sim.certificates.inUse || sim.certificates.isSettled())
+        && (standby != null || users.settled())
+        // A node that has just arrived may make a move due.
+        && (standby != null || planner.apply(sim.desired, sim.observe()) instanceof Step.Done);
+  }
+
+  StoreClusterStatus status() {
+    return Objects.requireNonNull(status.saved());
   }
 
   /// The plugin sees neither the certificates nor the space that members use.
@@ -358,7 +404,10 @@ public final class OrdinaryWorld {
   /// Lets the schedule and the users follow the cluster.
   private void follow() {
     backups.step();
-    assertThat(backups.cluster().forks).as("the schedule says Forked").isEmpty();
+    owner.follow();
+    if (!allowsQuestions) {
+      assertThat(backups.cluster().forks).as("the schedule says Forked").isEmpty();
+    }
     if (!clusterId.equals(sim.clusterId()) && sim.hasQuorum()) {
       takeOver();
     }
@@ -384,13 +433,16 @@ public final class OrdinaryWorld {
   }
 
   boolean warns(Reason reason) {
-    return Stream.ofNullable(Objects.requireNonNull(status.saved()).warnings())
+    return Stream.ofNullable(status().warnings())
         .flatMap(List::stream)
         .anyMatch(warning -> warning.reason() == reason);
   }
 
   /// Whether clients can write, and a backup can be made.
   boolean serves() {
-    return sim.hasQuorum() && clusterId.equals(sim.clusterId()) && users.servesClients();
+    return sim.hasQuorum()
+        && clusterId.equals(sim.clusterId())
+        && !sim.recoveries.keepsClientsOut()
+        && users.servesClients();
   }
 }

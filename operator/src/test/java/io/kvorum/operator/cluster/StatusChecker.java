@@ -308,26 +308,30 @@ final class StatusChecker {
         && (member.seed() || member.record().memberId() != null);
   }
 
+  /// The real settings that the simulation's desired state stands for.
+  static ClusterSettings settings(ClusterSimulation world) {
+    return SETTINGS.computeIfAbsent(
+        List.of(
+            world.desired.replicas(),
+            world.desired.runsEtcd() ? "Etcd" : "Kvorum",
+            Math.min(world.desired.volumeBytes(), FakeKubernetes.VOLUME_BYTES),
+            world.desired.existingVolumes().text(),
+            world.desired.quota().bytes(),
+            world.desired.failurePolicy().replaceAfter().toSeconds(),
+            world.desired.peerScheme() == Scheme.HTTPS ? "Operator" : "None",
+            world.desired.paused(),
+            new TreeSet<>(world.desired.suspendedMembers()),
+            world.desired.restore() == null
+                ? ""
+                : ", bootstrap: {restore: " + world.recoveries.restoreSpec + "}"),
+        fields ->
+            Demo.settings(
+                "replicas: %d, engine: %s, storage: {size: %d, existingVolumes: %s}, config: {quotaBackendBytes: %d}, failurePolicy: {replaceAfter: %ds}, tls: {peer: {source: %s}}, paused: %s, suspendedMembers: %s%s"
+                    .formatted(fields.toArray())));
+  }
+
   private void report(ObservedState observed, Decision decision) {
-    ClusterSettings settings =
-        SETTINGS.computeIfAbsent(
-            List.of(
-                world.desired.replicas(),
-                world.desired.runsEtcd() ? "Etcd" : "Kvorum",
-                Math.min(world.desired.volumeBytes(), FakeKubernetes.VOLUME_BYTES),
-                world.desired.existingVolumes().text(),
-                world.desired.quota().bytes(),
-                world.desired.failurePolicy().replaceAfter().toSeconds(),
-                world.desired.peerScheme() == Scheme.HTTPS ? "Operator" : "None",
-                world.desired.paused(),
-                new TreeSet<>(world.desired.suspendedMembers()),
-                world.desired.restore() == null
-                    ? ""
-                    : ", bootstrap: {restore: {destination: {s3: {bucket: safe}}}}"),
-            fields ->
-                Demo.settings(
-                    "replicas: %d, engine: %s, storage: {size: %d, existingVolumes: %s}, config: {quotaBackendBytes: %d}, failurePolicy: {replaceAfter: %ds}, tls: {peer: {source: %s}}, paused: %s, suspendedMembers: %s%s"
-                        .formatted(fields.toArray())));
+    ClusterSettings settings = settings(world);
     // The world's templates are mere names.
     DesiredState.Templates named = world.desired.templates();
     DesiredState.Templates real = settings.desired().templates();

@@ -17,6 +17,8 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Seeded runs of the [World] and the [OrdinaryWorld], and the bugs that they must find.
 final class WorldTest {
@@ -121,6 +123,33 @@ final class WorldTest {
                 World.Story.BLOCKED_RESTORE,
                 "is taken for the future"))
         .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> assertFound(bug)));
+  }
+
+  /// @param sign a part of the violation that the bug must cause
+  @ParameterizedTest
+  @Tag("slow")
+  @CsvSource({
+    "WRONG_PREFIX, WRITES_ARE_OVERLOOKED, a correction keeps",
+    "OUTDATED_PREFIX, FORMER_PREFIX_IS_NOT_TOLD, lost in silence",
+    "STAGING_COPY, LAST_UPLOAD_WINS, writes of a drill",
+    "IDLING_CLUSTER, LAST_UPLOAD_WINS, lost in silence",
+    "FORGOTTEN_RESTORE, CORRECTION_IS_IGNORED, lost in silence",
+    "FORGOTTEN_ADOPTION, WAIT_MEANS_IGNORE, a second restore",
+    "POINT_BESIDE_VOLUMES, ADOPTION_WINS, the point that was named",
+    "LEFT_OVER_POINT, REVISIONS_ARE_REUSED, lost in silence",
+    "OUTDATED_PREFIX, SILENCE_OPENS, open without saying so"
+  })
+  void plantedBug_isFoundByAMistake(Mistakes.Kind kind, Mistakes.Bug bug, String sign) {
+    for (int seed = 1; seed <= SEEDS_FOR_A_BUG; seed++) {
+      var world = new OrdinaryWorld(new SplittableRandom(seed), PlannerSimulationTest::sound);
+      world.owner.planted.add(bug);
+      if (world.mistake == kind && String.valueOf(catchThrowable(world::run)).contains(sign)) {
+        new OrdinaryWorld(new SplittableRandom(seed), PlannerSimulationTest::sound).run();
+        System.out.printf("seed %d finds: %s%n", seed, bug);
+        return;
+      }
+    }
+    fail("%d seeds did not find it", SEEDS_FOR_A_BUG);
   }
 
   private static void assertFound(Bug bug) {
