@@ -136,8 +136,24 @@ public final class OrdinaryWorld {
   }
 
   void run() {
+    run(() -> live(new Chores(random, this)));
+  }
+
+  /// Goes straight to the mistake, where the search for a planted bug is shortest.
+  void runMistake(Mistakes.Kind kind) {
+    run(() -> {
+      sim.afterTick = this::follow;
+      new Mistakes(random, this).make(kind);
+    });
+  }
+
+  boolean isSmall() {
+    return standby == null && sim.desired.replicas() == 1;
+  }
+
+  private void run(Runnable story) {
     try {
-      live(new Chores(random, this));
+      story.run();
     } catch (AssertionError e) {
       throw new AssertionError("after " + history + ": " + e.getMessage(), e);
     }

@@ -33,7 +33,7 @@ final class RightData {
     var foreign = (BitSet) served.writes().clone();
     foreign.andNot(acknowledged);
     foreign.andNot(ofCopies);
-    assertThat(foreign.stream()).as("writes of a drill, or that were given up").isEmpty();
+    assertThat(foreign.stream()).as("writes of a drill that come in silence").isEmpty();
   }
 
   static void requirePoint(FakeBucket.Data served, FakeBucket.Data point) {

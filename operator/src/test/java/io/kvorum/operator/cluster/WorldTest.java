@@ -131,7 +131,7 @@ final class WorldTest {
   @CsvSource({
     "WRONG_PREFIX, WRITES_ARE_OVERLOOKED, a correction keeps",
     "OUTDATED_PREFIX, FORMER_PREFIX_IS_NOT_TOLD, lost in silence",
-    "STAGING_COPY, LAST_UPLOAD_WINS, writes of a drill",
+    "STAGING_COPY, LAST_UPLOAD_WINS, in silence",
     "IDLING_CLUSTER, LAST_UPLOAD_WINS, lost in silence",
     "FORGOTTEN_RESTORE, CORRECTION_IS_IGNORED, lost in silence",
     "FORGOTTEN_ADOPTION, WAIT_MEANS_IGNORE, a second restore",
@@ -143,8 +143,10 @@ final class WorldTest {
     for (int seed = 1; seed <= SEEDS_FOR_A_BUG; seed++) {
       var world = new OrdinaryWorld(new SplittableRandom(seed), PlannerSimulationTest::sound);
       world.owner.planted.add(bug);
-      if (world.mistake == kind && String.valueOf(catchThrowable(world::run)).contains(sign)) {
-        new OrdinaryWorld(new SplittableRandom(seed), PlannerSimulationTest::sound).run();
+      if (world.isSmall()
+          && String.valueOf(catchThrowable(() -> world.runMistake(kind))).contains(sign)) {
+        new OrdinaryWorld(new SplittableRandom(seed), PlannerSimulationTest::sound)
+            .runMistake(kind);
         System.out.printf("seed %d finds: %s%n", seed, bug);
         return;
       }
