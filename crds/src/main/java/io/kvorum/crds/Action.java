@@ -19,6 +19,8 @@ public enum Action implements ApiName {
   DEFRAGMENT(true),
   DISARM(true),
   UPDATE_CERTIFICATES(true),
+  CLOSE_MEMBER(true),
+  OPEN_STORE(true),
   CREATE_AGENT(true),
   DELETE_AGENT(true),
   UPDATE_STANDBY(true),

@@ -61,6 +61,7 @@ final class LayersTest {
           "CertManagerRequest",
           "Secrets",
           "RecoverySteps",
+          "ClosingSteps",
           "StandbySteps",
           // They act for the other kinds, or report.
           "ClusterReconciler",
@@ -70,7 +71,6 @@ final class LayersTest {
           "BackupObjects",
           "FormerPlaces",
           "AccountCalls",
-          "ClusterAccounts",
           "UserSecret",
           "UserStatuses",
           "EventRecorder",

@@ -23,6 +23,7 @@ import io.kvorum.operator.kubernetes.OpenShift;
 import io.kvorum.operator.members.MemberMapper;
 import io.kvorum.operator.members.MemberStatusSource;
 import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.MemberListEntry;
 import io.kvorum.operator.model.Naming;
@@ -37,6 +38,8 @@ import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.operator.objects.PodTemplate;
 import io.kvorum.operator.store.AdminClient.StatusOutcome;
 import io.kvorum.operator.store.StatusReply;
+import io.kvorum.operator.users.ClosingObserver;
+import io.kvorum.operator.users.Declaration;
 import java.net.HttpURLConnection;
 import java.time.Clock;
 import java.util.Collection;
@@ -50,6 +53,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Lets the plugin run the operator's [Observer]. Objects are read once from the API, and the
 /// members' responses are reconstructed from the cluster's status.
@@ -90,6 +94,15 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
         .map(container -> PodPolicy.repository(container.getImage()))
         .findFirst()
         .orElse(PodPolicy.DEFAULT_REPOSITORY);
+  }
+
+  /// What closes members after the edit; null if they cannot wait for an ID.
+  @Nullable ClosingModel closing(ClusterSettings edited, ClusterRecord record) {
+    return edited.hasAdminPort() && record.origin().importStage() != DataOrigin.ImportStage.STANDBY
+        ? new ClosingModel(
+            Declaration.ofEdit(settings(live), edited, record),
+            ClosingObserver.pods(edited, all(Pod.class)))
+        : null;
   }
 
   /// What the operator would see right after the edit.

@@ -291,6 +291,8 @@ final class ClusterModel {
           Step.RetireVolume _,
           Step.UpdateCertificates _,
           Step.RefreshMount _,
+          Step.CloseMember _,
+          Step.OpenStore _,
           Step.SetVolumeOwner _,
           Step.Compact _,
           Step.Defragment _,

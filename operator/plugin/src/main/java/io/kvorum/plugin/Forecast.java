@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
 
 /// The steps that the operator would take if every step succeeded and nothing else failed. The real
 /// planner chooses each step, against a [ClusterModel].
@@ -56,7 +57,12 @@ public record Forecast(List<Entry> entries, End end, String why) {
     UNKNOWN
   }
 
+  /// The forecast for a cluster whose members are never closed.
   public static Forecast of(DesiredState desired, ObservedState observed) {
+    return of(desired, observed, null);
+  }
+
+  static Forecast of(DesiredState desired, ObservedState observed, @Nullable ClosingModel closing) {
     var cluster = new ClusterModel(desired, observed);
     var entries = new ArrayList<Entry>();
     if (!observed.standby().cutOvers().isEmpty()) {
@@ -69,6 +75,12 @@ public record Forecast(List<Entry> entries, End end, String why) {
         return new Forecast(entries, End.UNKNOWN, "the cluster is being recovered");
       }
       Step step = Planner.next(desired, state).step();
+      if (closing != null && !desired.paused()) {
+        if (step instanceof Step.Wait || step instanceof Step.Done) {
+          step = closing.next(state).orElse(step);
+        }
+        closing.perform(state, step);
+      }
       if (takesOverData(step)) {
         return new Forecast(entries, End.UNKNOWN, step.reason());
       }

@@ -96,7 +96,9 @@ final class PlanCommand implements Callable<Integer> {
     if (live != null) {
       notes.addAll(notes(live.getStatus(), snapshot.settings(live), settings, observed));
     }
-    Forecast forecast = Forecast.of(settings.desired(), observed);
+    Forecast forecast =
+        Forecast.of(
+            settings.desired(), observed, snapshot.closing(settings, observed.clusterRecord()));
     notes.addAll(notesOnMoves(new Situation(settings.desired(), observed), forecast));
     noteOnHibernation(new Situation(settings.desired(), observed)).ifPresent(notes::add);
     return PlanView.of(live, edited, observed, forecast, notes);

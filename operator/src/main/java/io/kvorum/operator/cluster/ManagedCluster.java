@@ -20,7 +20,6 @@ import io.kvorum.operator.kubernetes.EventRecorder;
 import io.kvorum.operator.kubernetes.InstalledCrds;
 import io.kvorum.operator.kubernetes.StoreStates;
 import io.kvorum.operator.members.MemberCalls;
-import io.kvorum.operator.members.PodMapper;
 import io.kvorum.operator.model.CertificateState;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataOrigin;
@@ -38,6 +37,8 @@ import io.kvorum.operator.recovery.RestoreRules;
 import io.kvorum.operator.standby.StandbyRules;
 import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.users.AuthRules;
+import io.kvorum.operator.users.ClosingObserver;
+import io.kvorum.operator.users.ClosingRules;
 import io.kvorum.operator.users.ClusterAccounts;
 import io.kvorum.operator.users.UserReconciler;
 import java.time.Clock;
@@ -50,7 +51,6 @@ import java.util.Optional;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -141,8 +141,10 @@ final class ManagedCluster implements AutoCloseable {
             shared.informers(),
             applied,
             certificates,
-            isRestart -> users.awaitedByNewPod(shared.informers().users(id), isRestart));
+            isRestart ->
+                users.awaitedByNewPod(shared.informers().users(id), memberPods(), isRestart));
     stores.logInWith(() -> users.logins(settings));
+    users.onDemand(() -> shared.informers().wake(id));
     stores.onLeaderLoss(() -> shared.informers().wake(id));
   }
 
@@ -182,14 +184,18 @@ final class ManagedCluster implements AutoCloseable {
     }
     // A standby has the users of its source.
     boolean hasOwnUsers = situation.importStage() != DataOrigin.ImportStage.STANDBY;
-    users.publish(ofUsers(view, hasOwnUsers));
+    users.publish(ofUsers(view, hasOwnUsers), observed.clusterRecord());
+    ClusterView seen = view;
     StepOutcome outcome = perform(view, step);
     // After a step the observation is out of date, and the next one may be urgent.
     boolean isFresh = !(outcome instanceof StepOutcome.Applied);
     boolean usersWait =
         isFresh
             && hasOwnUsers
-            && users.sync(shared.informers().users(id), caches.list(Pod.class, settings.naming()));
+            && users.sync(
+                shared.informers().users(id),
+                memberPods(),
+                next -> performForUsers(cluster, seen, next));
     // Whoever waits for Ready may revert the edit at once, so the record comes first.
     if (outcome instanceof StepOutcome.Nothing && rememberAccess(situation).isPresent()) {
       return AFTER_A_WRITE;
@@ -256,6 +262,21 @@ final class ManagedCluster implements AutoCloseable {
                 there.getMetadata().getGeneration(), seen.getMetadata().getGeneration()));
   }
 
+  /// Performs a step of [ClosingRules]. That happens only in a pass in which the planner makes
+  /// none.
+  private StepOutcome performForUsers(StoreCluster cluster, ClusterView view, Step step) {
+    if (!holds(new Situation(settings.desired(), view.observed()), step, cluster)) {
+      return new StepOutcome.Conflict("the StoreCluster changed in the meantime");
+    }
+    StepOutcome outcome = executor.perform(settings, view, step);
+    reportStep(cluster, step, outcome);
+    return outcome;
+  }
+
+  private List<ClosingRules.MemberPod> memberPods() {
+    return ClosingObserver.pods(settings, caches.list(Pod.class, settings.naming()));
+  }
+
   private ClusterAccounts.Cluster ofUsers(ClusterView view, boolean hasOwnUsers) {
     // A recovery sees its new Pod before the cache does, and only the Pod tells that it is closed.
     List<Pod> pods = caches.list(Pod.class, settings.naming());
@@ -270,13 +291,8 @@ final class ManagedCluster implements AutoCloseable {
             settings,
             pods.stream().anyMatch(MemberArguments::awaitsAuth),
             view.observed().clusterRecord().origin()),
-        view.observed().clusterRecord().origin().hasRestoredUsers(settings.importFrom() != null),
         view.observed().certificates().authorities(),
-        pods.stream()
-            .filter(MemberArguments::hasAdminPort)
-            .map(pod -> PodMapper.annotation(pod, Labels.AWAITED_ACCOUNTS))
-            .filter(awaited -> !awaited.isEmpty())
-            .collect(Collectors.toUnmodifiableSet()),
+        ClosingRules.awaited(ClosingObserver.pods(settings, pods)),
         view.observed().members().stream().anyMatch(ObservedMember::admitsClients));
   }
 

@@ -20,6 +20,7 @@ import io.kvorum.operator.kubernetes.StoreStates;
 import io.kvorum.operator.members.MemberMapper;
 import io.kvorum.operator.members.PodDryRun;
 import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.OperationRequest;
@@ -32,6 +33,7 @@ import io.kvorum.operator.model.StoreMemberRecord;
 import io.kvorum.operator.objects.ClusterObjects;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.objects.MemberArguments;
 import io.kvorum.operator.objects.PodTemplate;
 import io.kvorum.operator.recovery.RecoveryRules;
 import io.kvorum.operator.recovery.RecoverySteps;
@@ -39,6 +41,7 @@ import io.kvorum.operator.standby.StandbySteps;
 import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.store.MemberEndpoint;
 import io.kvorum.operator.store.StoreException;
+import io.kvorum.operator.users.ClosingSteps;
 import java.net.HttpURLConnection;
 import java.time.Instant;
 import java.util.HashMap;
@@ -184,6 +187,9 @@ public final class StepExecutor {
       case Step.CreateFencedPod(var pod) -> recovery.createFenced(pod);
       case Step.FencePod fence -> recovery.fence(fence, merge());
       case Step.RetireVolume retire -> recovery.retire(retire, merge());
+      case Step.CloseMember close -> ClosingSteps.close(client, namespace, close, recent);
+      case Step.OpenStore open ->
+          onStore(view, null, endpoint -> ClosingSteps.open(stores, endpoint, open));
       case Step.AddLearner add -> addLearner(settings, view, add);
       case Step.Promote(var _, var id, var _) ->
           onStore(view, null, endpoint -> stores.promote(endpoint, id));
@@ -263,16 +269,18 @@ public final class StepExecutor {
     }
   }
 
-  /// A new cluster is closed by `--await-auth`, and needs no annotation.
   private Pod pod(ClusterSettings used, ClusterView view, Step.CreatePod step) {
     Pod pod = ClusterObjects.pod(used, step);
-    if (used.hasAdminPort() && view.observed().clusterRecord().bootstrapped()) {
-      var situation = new Situation(used.desired(), view.observed());
+    var situation = new Situation(used.desired(), view.observed());
+    DataOrigin.ImportStage stage = situation.importStage();
+    if (used.hasAdminPort() && stage != DataOrigin.ImportStage.STANDBY) {
       awaitedAccounts
           .apply(situation.changeIs(ChangeType.UPDATE_MEMBER, step.member()))
           .ifPresent(id -> pod.getMetadata().getAnnotations().put(Labels.AWAITED_ACCOUNTS, id));
     }
-    return pod;
+    return used.importFrom() != null || stage == DataOrigin.ImportStage.STANDBY
+        ? MemberArguments.awaitingAuth(used, pod)
+        : pod;
   }
 
   /// If the object already exists and is this cluster's, an earlier reconciliation created it, and

@@ -27,10 +27,11 @@ public record ClusterRecord(
     DataOrigin origin,
     LastSeen lastSeen,
     @Nullable Hibernation hibernation,
-    @Nullable AccessRecord access) {
+    @Nullable AccessRecord access,
+    @Nullable AccountsRecord accounts) {
   public static final ClusterRecord NONE =
       new ClusterRecord(
-          false, null, 0, null, null, null, 0, DataOrigin.NONE, LastSeen.NOTHING, null, null);
+          false, null, 0, null, null, null, 0, DataOrigin.NONE, LastSeen.NOTHING, null, null, null);
 
   public ClusterRecord {
     Objects.requireNonNull(origin, "origin");
@@ -139,7 +140,8 @@ public record ClusterRecord(
         origin,
         seen,
         hibernation,
-        access);
+        access,
+        accounts);
   }
 
   public ClusterRecord begin(ChangeType type, String target, Instant now, String reason) {
@@ -161,7 +163,8 @@ public record ClusterRecord(
         origin,
         lastSeen,
         hibernation,
-        access);
+        access,
+        accounts);
   }
 
   public ClusterRecord allocate(int serial) {
@@ -176,7 +179,8 @@ public record ClusterRecord(
         origin,
         lastSeen,
         hibernation,
-        access);
+        access,
+        accounts);
   }
 
   public ClusterRecord replaced(Replacement replacement) {
@@ -191,7 +195,8 @@ public record ClusterRecord(
         origin,
         lastSeen,
         hibernation,
-        access);
+        access,
+        accounts);
   }
 
   /// The record after a move was given up. The next attempt waits.
@@ -207,7 +212,8 @@ public record ClusterRecord(
         origin,
         lastSeen,
         hibernation,
-        access);
+        access,
+        accounts);
   }
 
   public ClusterRecord finished() {
@@ -222,7 +228,8 @@ public record ClusterRecord(
         origin,
         lastSeen,
         hibernation,
-        access);
+        access,
+        accounts);
   }
 
   public ClusterRecord seeing(LastSeen seen) {
@@ -237,7 +244,8 @@ public record ClusterRecord(
         origin,
         seen,
         hibernation,
-        access);
+        access,
+        accounts);
   }
 
   public ClusterRecord hibernating(@Nullable Hibernation next) {
@@ -252,7 +260,8 @@ public record ClusterRecord(
         origin,
         lastSeen,
         next,
-        access);
+        access,
+        accounts);
   }
 
   public ClusterRecord keeping(AccessRecord next) {
@@ -267,12 +276,29 @@ public record ClusterRecord(
         origin,
         lastSeen,
         hibernation,
-        next);
+        next,
+        accounts);
   }
 
   /// The record with this access, unless it has one.
   public ClusterRecord keepingAtFirst(AccessRecord first) {
     return access == null ? keeping(first) : this;
+  }
+
+  public ClusterRecord withAccounts(@Nullable AccountsRecord next) {
+    return new ClusterRecord(
+        bootstrapped,
+        clusterId,
+        lastSerial,
+        change,
+        lastReplacement,
+        lastFailedMove,
+        lastChangeId,
+        origin,
+        lastSeen,
+        hibernation,
+        access,
+        next);
   }
 
   public ClusterRecord restoring(RestoreRecord restore) {
@@ -318,6 +344,7 @@ public record ClusterRecord(
         next,
         lastSeen,
         hibernation,
-        access);
+        access,
+        accounts);
   }
 }

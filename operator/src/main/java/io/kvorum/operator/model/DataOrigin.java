@@ -70,9 +70,10 @@ public record DataOrigin(
         : lastRecovery;
   }
 
-  /// An import is recorded as a restore, but its users are current.
+  /// An import and an empty start are recorded as restores too, but bring no earlier users.
   public boolean hasRestoredUsers(boolean isImport) {
-    return committedRecovery() != null || (restore != null && !isImport);
+    RestoredData data = restore == null || isImport ? null : restore.data();
+    return committedRecovery() != null || (data != null && !data.isEmpty());
   }
 
   /// The data that the latest recovery, or else the restore, started the cluster with.

@@ -64,6 +64,8 @@ public sealed interface Step {
       case DeleteJob _ -> Action.DELETE_JOB;
       case UpdateCertificates _ -> Action.UPDATE_CERTIFICATES;
       case RefreshMount _ -> Action.REFRESH_MOUNT;
+      case CloseMember _ -> Action.CLOSE_MEMBER;
+      case OpenStore _ -> Action.OPEN_STORE;
       case AddLearner _ -> Action.ADD_LEARNER;
       case Promote _ -> Action.PROMOTE;
       case MoveLeader _ -> Action.MOVE_LEADER;
@@ -111,6 +113,7 @@ public sealed interface Step {
     return deletedCopy().isPresent()
         || this instanceof DeletePod
         || this instanceof RemoveMember
+        || this instanceof OpenStore
         || this instanceof CreateStoreMember
         || this instanceof CreateVolume
         || this instanceof CreateJob
@@ -357,6 +360,14 @@ public sealed interface Step {
 
   /// Labels a claim as that of a former cluster. The operator never uses or deletes it again.
   record RetireVolume(String member, RecoveryRecord recovery, String reason) implements Step {}
+
+  /// Makes a member that is down reject clients at its next start, until the store has the ID
+  /// `awaited`. Written only if its Pod still waits for `before`.
+  record CloseMember(String member, String uid, String before, String awaited, String reason)
+      implements Step {}
+
+  /// Gives the store these IDs, so that the members that wait for them admit clients.
+  record OpenStore(List<String> ids, String reason) implements Step {}
 
   record AddLearner(String member, String peerUrl, String reason) implements Step {}
 

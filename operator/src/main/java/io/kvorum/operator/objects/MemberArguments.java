@@ -149,9 +149,6 @@ public final class MemberArguments {
         flags.add(LISTEN_TO_ADMIN);
         flags.add("--backup-password-file=" + at + PodTemplate.BACKUP_PASSWORD);
         flags.add("--import-password-file=" + at + PodTemplate.IMPORT_PASSWORD);
-        if (settings.wantsAuth()) {
-          flags.add(AWAIT_AUTH);
-        }
       }
     }
     if (hasFiles(Plane.CLIENT)) {
@@ -266,6 +263,20 @@ public final class MemberArguments {
     }
     return Optional.of(
         has(pod, CLIENT_CERT_OPTIONAL) ? TlsSpec.ClientAuth.OPTIONAL : TlsSpec.ClientAuth.REQUIRED);
+  }
+
+  /// Closes a new Pod that cannot wait for an ID, if the spec asks for authentication. A standby
+  /// has the accounts of its source, so no ID could be written. The first member of a recovery must
+  /// turn ready while it is closed, because that is all that the operator sees of it.
+  public static Pod awaitingAuth(ClusterSettings settings, Pod pod) {
+    if (settings.wantsAuth()) {
+      pod.getSpec().getContainers().stream()
+          .filter(container -> container.getArgs().contains(LISTEN_TO_ADMIN))
+          .forEach(container ->
+              container.setArgs(
+                  Stream.concat(container.getArgs().stream(), Stream.of(AWAIT_AUTH)).toList()));
+    }
+    return pod;
   }
 
   /// Whether the Pod rejects clients until authentication has been enabled or disabled once.

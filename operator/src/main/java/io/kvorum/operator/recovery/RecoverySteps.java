@@ -17,6 +17,7 @@ import io.kvorum.operator.model.StepOutcome;
 import io.kvorum.operator.objects.ClusterObjects;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.objects.MemberArguments;
 import io.kvorum.operator.objects.PodTemplate;
 import java.time.Instant;
 import java.util.EnumSet;
@@ -109,7 +110,9 @@ public final class RecoverySteps {
   public StepOutcome createFenced(Step.CreatePod step) {
     return PodTemplate.fault(settings)
         .<StepOutcome>map(StepOutcome.Rejected::new)
-        .orElseGet(() -> createFenced(ClusterObjects.pod(settings, step)));
+        .orElseGet(() ->
+            createFenced(
+                MemberArguments.awaitingAuth(settings, ClusterObjects.pod(settings, step))));
   }
 
   /// The cluster owns a fenced claim too, because nothing else would ever delete it.

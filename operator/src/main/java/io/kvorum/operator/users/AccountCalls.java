@@ -89,6 +89,11 @@ final class AccountCalls {
     return read.accounts();
   }
 
+  /// Drops the last read, after somebody else has changed the store.
+  void invalidate() {
+    writes.incrementAndGet();
+  }
+
   private boolean hasKeys(MemberEndpoint member, TenantKeys.Range range) {
     var request =
         RangeRequest.newBuilder().setKey(range.start()).setRangeEnd(range.end()).setCountOnly(true);

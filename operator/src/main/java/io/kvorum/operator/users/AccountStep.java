@@ -37,6 +37,9 @@ public sealed interface AccountStep {
   /// Writes the Secret of a user whose credentials work.
   record WriteSecret(String username) implements AccountStep {}
 
+  /// The members that wait for an ID may admit clients. [ClosingRules] makes the step for that.
+  record Open() implements AccountStep {}
+
   /// Nothing can be changed now.
   ///
   /// @param finding why the result is not as declared; null if it is

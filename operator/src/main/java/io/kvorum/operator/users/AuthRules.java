@@ -1,11 +1,8 @@
 package io.kvorum.operator.users;
 
-import com.google.common.base.Ascii;
-import com.google.common.collect.Sets;
 import io.kvorum.crds.AuthSpec;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
-import io.kvorum.node.net.users.ManagedUsers;
 import io.kvorum.node.proto.tenancy.ListedUser;
 import io.kvorum.node.proto.tenancy.TenantLimits;
 import io.kvorum.operator.model.BuiltInUser;
@@ -30,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Restored members reject all clients until authentication is enabled again. Before that, each
 /// managed user is either verified by its own loop, or deleted for that loop to create again.
-/// Members that start after an outage reject them too, as [Agreement] says, and are opened
-/// likewise.
+/// Members that wait for an ID reject them too, as [ClosingRules] says, until each managed user was
+/// compared or deleted.
 public final class AuthRules {
   /// How long a closed store waits for the users' loops.
   public static final Duration MAX_WAIT_FOR_USERS = Duration.ofSeconds(5);
@@ -41,9 +38,6 @@ public final class AuthRules {
   public static final Duration MAX_WAIT_AFTER_OUTAGE = Duration.ofSeconds(30);
 
   static final Finding CONFIGURING = new Finding(Reason.PROGRESSING, "spec.auth is being applied");
-
-  /// The length limit for the user names in a warning. A status must stay small.
-  private static final int MAX_NAMES_CHARS = 4_000;
 
   private AuthRules() {}
 
@@ -78,21 +72,30 @@ public final class AuthRules {
             .flatMap(each -> Stream.ofNullable(each.usable()))
             .flatMap(each -> provide(seen, each).stream())
             .findFirst();
-    List<AccountRules.Change> opening =
-        ofBuiltIn.isPresent() ? List.of() : opening(seen, builtIn, users);
-    return ofBuiltIn
-        .or(() -> AccountRules.update(tenants(seen), "the tenants differ from spec.auth.tenants"))
-        .or(() -> setAuth(seen, builtIn, users))
+    if (ofBuiltIn.isPresent()) {
+      return ofBuiltIn.get().orAtLeast(() -> revocations(seen, users));
+    }
+    Optional<AccountStep> ofAuth = setAuth(seen, builtIn, users);
+    Optional<List<AccountRules.Change>> opening = beforeOpening(seen, builtIn, users);
+    List<AccountRules.Change> overdue = opening.orElse(List.of());
+    // Only revocations come first, so a tenant for which the store has no room cannot keep it
+    // closed.
+    if (opening.isPresent()
+        && overdue.isEmpty()
+        && ofAuth.isEmpty()
+        && revocations(seen, users).isEmpty()) {
+      return new AccountStep.Open();
+    }
+    return AccountRules.update(tenants(seen), "the tenants differ from spec.auth.tenants")
+        .or(() -> ofAuth)
         .or(() ->
             AccountRules.update(
                 AccountRules.revoke(store, users.absent().stream().sorted()),
                 "no StoreUser declares " + new TreeSet<>(users.absent())))
-        .or(() ->
-            AccountRules.update(opening, "the members that wait for the users may admit clients"))
+        .or(() -> AccountRules.update(overdue, "some users were not compared in time"))
         .orElseGet(() -> new AccountStep.Report(finding(seen, builtIn, users), false))
-        // A tenant for which the store has no room must not keep it closed.
         .orAtLeast(
-            () -> Stream.concat(revocations(seen, users).stream(), opening.stream()).toList());
+            () -> Stream.concat(revocations(seen, users).stream(), overdue.stream()).toList());
   }
 
   private static Optional<AccountStep> provide(
@@ -122,8 +125,7 @@ public final class AuthRules {
   }
 
   /// Whether all users must be verified before authentication is first enabled or disabled. That is
-  /// so if a Pod has `--await-auth`. Restored users count too, because an edit of the spec may have
-  /// removed that flag.
+  /// so for restored users, and if a Pod has `--await-auth`, which nothing else opens.
   public static boolean awaitsAuth(
       ClusterSettings settings, boolean podHasFlag, DataOrigin origin) {
     return podHasFlag
@@ -167,70 +169,8 @@ public final class AuthRules {
         .filter(name -> !isAmong(builtIn, name));
   }
 
-  private static boolean isAmong(Set<BuiltInUser> builtIn, String name) {
+  static boolean isAmong(Set<BuiltInUser> builtIn, String name) {
     return builtIn.stream().anyMatch(user -> user.username().equals(name));
-  }
-
-  /// What the owner should know about the accounts. Without `spec.auth`, the remedy for root is to
-  /// add that, so root is not named among the unmanaged users.
-  public static List<Finding> warnings(
-      ObservedAccounts seen, Set<BuiltInUser> builtIn, boolean isRestored) {
-    Optional<Finding> ofAuth = undeclaredAuth(seen, isRestored);
-    Set<BuiltInUser> explained =
-        ofAuth.isPresent() ? Sets.union(builtIn, Set.of(BuiltInUser.ROOT)) : builtIn;
-    return Stream.concat(ofAuth.stream(), undeclared(seen.store(), explained, isRestored).stream())
-        .toList();
-  }
-
-  /// The warning for data that came with authentication, while the spec says nothing about it.
-  /// Root's password may have been lost with the earlier cluster's Secret.
-  private static Optional<Finding> undeclaredAuth(ObservedAccounts seen, boolean isRestored) {
-    boolean wasManaged = seen.store().isManaged(BuiltInUser.ROOT.username());
-    if (seen.settings().spec().auth() != null
-        || !seen.store().enabled()
-        || !(wasManaged || isRestored)) {
-      return Optional.empty();
-    }
-    String remedy =
-        wasManaged
-            ? "add auth: {enabled: true} to the spec, and root gets a new password in Secret "
-                + seen.settings().naming().secretOf(BuiltInUser.ROOT)
-            : "add auth: {enabled: true, rootPasswordSecretRef: {name: SECRET}} to the spec, and root gets the password in that Secret";
-    return Optional.of(
-        new Finding(
-            Reason.UNDECLARED_AUTH,
-            "only earlier passwords work, because the data has authentication enabled and the StoreCluster has no spec.auth; "
-                + remedy));
-  }
-
-  /// A warning that names the unmanaged users whose access may have been revoked: all after a
-  /// restore, and otherwise those of a tenant that is not in force. Empty if there are none.
-  public static Optional<Finding> undeclared(
-      StoredAccounts store, Set<BuiltInUser> builtIn, boolean isRestored) {
-    List<String> names =
-        store.users().values().stream()
-            .filter(user -> isRestored || isOfFormerTenant(store, user))
-            .map(ListedUser::getName)
-            .filter(name -> !store.isRevocable(name) && !isAmong(builtIn, name))
-            .toList();
-    return names.isEmpty() || !store.enabled()
-        ? Optional.empty()
-        : Optional.of(
-            new Finding(
-                Reason.UNDECLARED_USERS,
-                "%s users that the operator does not manage; adopt or delete these %d: %s"
-                    .formatted(
-                        isRestored
-                            ? "restored data may have revoked credentials of"
-                            : "a prefix that spec.auth.tenants does not list is open to",
-                        names.size(),
-                        Ascii.truncate(String.join(", ", names), MAX_NAMES_CHARS, "..."))));
-  }
-
-  private static boolean isOfFormerTenant(StoredAccounts store, ListedUser user) {
-    return user.getRolesList().stream()
-        .anyMatch(
-            role -> role.startsWith(Grant.TENANT_ROLE) && store.role(role).getOwner().isEmpty());
   }
 
   /// The calls that bring the tenants' roles to `spec.auth.tenants`. One tenant loses a prefix
@@ -343,35 +283,31 @@ public final class AuthRules {
     return AccountRules.update(changes, "authentication is " + (enabled ? "enabled" : "disabled"));
   }
 
-  /// The calls that open the members that wait for an ID; none if it is too early. The users that
-  /// were not compared in time are deleted, so that no tenant can keep the others out. If a member
-  /// admits clients already, neither waiting nor deleting protects anything.
-  private static List<AccountRules.Change> opening(
+  /// The calls that must precede the opening of the members that wait for an ID; empty if none
+  /// waits, or it is too early. The users that were not compared in time are deleted, so that no
+  /// tenant can keep the others out. If a member admits clients already, neither waiting nor
+  /// deleting protects anything.
+  private static Optional<List<AccountRules.Change>> beforeOpening(
       ObservedAccounts seen, Map<BuiltInUser, ObservedCredentials> builtIn, Users users) {
     StoredAccounts store = seen.store();
-    if (Agreement.isOpen(store, users.awaited()) || seen.closed()) {
-      return List.of();
+    if (seen.closed() || ClosingRules.isOpen(seen, users.awaited())) {
+      return Optional.empty();
     }
-    AccountRules.Change open =
-        AccountRules.setOwner(
-            ManagedUsers.AGREED_ROLE, String.join(",", new TreeSet<>(users.awaited())));
     if (users.areServed()) {
-      return List.of(open);
+      return Optional.of(List.of());
     }
     if (seen.settings().wantsAuth()
         && (!store.enabled()
             || builtIn.values().stream().anyMatch(each -> each.usable() == null))) {
-      return List.of();
+      return Optional.empty();
     }
     List<AccountRules.Change> changes =
         AccountRules.revoke(
             store,
             mayBeRevoked(seen, builtIn, users).filter(name -> !users.compared().contains(name)));
-    if (!changes.isEmpty() && users.waited().compareTo(MAX_WAIT_AFTER_OUTAGE) < 0) {
-      return List.of();
-    }
-    changes.add(open);
-    return changes;
+    return changes.isEmpty() || users.waited().compareTo(MAX_WAIT_AFTER_OUTAGE) >= 0
+        ? Optional.of(changes)
+        : Optional.empty();
   }
 
   /// The names whose credentials in the store may no longer be the declared ones.
@@ -386,7 +322,7 @@ public final class AuthRules {
 
   private static @Nullable Finding finding(
       ObservedAccounts seen, Map<BuiltInUser, ObservedCredentials> builtIn, Users users) {
-    boolean isClosed = seen.closed() || !Agreement.isOpen(seen.store(), users.awaited());
+    boolean isClosed = !ClosingRules.isOpen(seen, users.awaited());
     return builtIn.values().stream()
         .flatMap(each -> Stream.ofNullable(each.fault()))
         .findFirst()

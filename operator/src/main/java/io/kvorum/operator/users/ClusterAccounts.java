@@ -1,11 +1,8 @@
 package io.kvorum.operator.users;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.google.common.base.Suppliers;
-import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.kvorum.crds.AuthSpec;
 import io.kvorum.crds.ConditionType;
@@ -18,20 +15,17 @@ import io.kvorum.node.proto.etcd.AuthenticateRequest;
 import io.kvorum.operator.certificates.CertificateObserver;
 import io.kvorum.operator.kubernetes.ApiRejection;
 import io.kvorum.operator.kubernetes.ConditionList;
-import io.kvorum.operator.kubernetes.KubernetesClients;
 import io.kvorum.operator.kubernetes.Pages;
 import io.kvorum.operator.kubernetes.Trimming;
-import io.kvorum.operator.members.PodMapper;
 import io.kvorum.operator.model.BuiltInUser;
+import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.Naming;
-import io.kvorum.operator.objects.ClusterObjects;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StepOutcome;
 import io.kvorum.operator.objects.ClusterSettings;
-import io.kvorum.operator.objects.Labels;
-import io.kvorum.operator.objects.MemberArguments;
 import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.store.MemberEndpoint;
 import io.kvorum.operator.store.StoreException;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -40,7 +34,6 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -51,14 +44,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The accounts of one cluster. The cluster's thread performs the steps of [AuthRules] here, and
-/// publishes what the users' loops need to know.
+/// The accounts of one cluster. The cluster's thread performs the steps of [AuthRules] here, hands
+/// those of [ClosingRules] to its executor, and publishes what the users' loops need to know.
 ///
 /// Those loops observe and change the store under a shared lock, and the cluster's under an
 /// exclusive one. Otherwise a user could be added just after the role with its owner was deleted,
@@ -89,8 +82,11 @@ public final class ClusterAccounts {
   private final CertificateObserver certificates;
   private final InstantSource clock;
   private final Runnable wakeUsers;
+  private final ClosingObserver closing;
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock(true);
   private volatile @Nullable Session session;
+  private volatile ClusterRecord record = ClusterRecord.NONE;
+  private volatile Runnable wakeCluster = () -> {};
   private volatile Instant lastReached;
 
   /// The operator's recent logins, newest first. Only the password that a restore's Job has read
@@ -98,22 +94,26 @@ public final class ClusterAccounts {
   private volatile List<AuthenticateRequest> recentLogins = List.of();
 
   // Only the cluster's thread uses these.
-  private final Agreement agreement = new Agreement(ClusterAccounts::newId);
   private Set<String> declared = Set.of();
   private Instant lastFinished = Instant.EPOCH;
   private Instant lastDecided = Instant.EPOCH;
   private @Nullable Instant closedSince;
   private boolean mayBeClosed;
   private @Nullable String clusterId;
+
+  /// The store that an earlier operator has left ready.
+  private @Nullable String readyClusterId;
+
   private @Nullable AuthSpec applied;
   private @Nullable Finding finding;
+  private @Nullable Finding rejection;
   private List<Finding> warnings = List.of();
 
   /// What the cluster's loop has observed.
   ///
   /// @param leader null if there is none
   /// @param authorities changes when the CAs do
-  /// @param awaited what the Pods wait for; see [Agreement]
+  /// @param awaited what the Pods wait for; see [ClosingRules]
   /// @param serves whether a member admits clients
   public record Cluster(
       ClusterSettings settings,
@@ -121,15 +121,14 @@ public final class ClusterAccounts {
       @Nullable MemberEndpoint leader,
       boolean isStandby,
       boolean awaitsAuth,
-      boolean isRestored,
       String authorities,
       Set<String> awaited,
       boolean serves) {
-    Agreement.State state() {
+    ClosingRules.State state() {
       if (leader == null) {
-        return Agreement.State.DOWN;
+        return ClosingRules.State.DOWN;
       }
-      return serves ? Agreement.State.SERVING : Agreement.State.CLOSED;
+      return serves ? ClosingRules.State.SERVING : ClosingRules.State.CLOSED;
     }
 
     /// Why no account may be changed now.
@@ -159,7 +158,7 @@ public final class ClusterAccounts {
       Cluster cluster,
       AccountCalls calls,
       Set<String> verified,
-      Agreement.Comparison comparison,
+      Comparison comparison,
       AtomicReference<ObservedAccounts> last) {
     MemberEndpoint leader() {
       return Objects.requireNonNull(cluster.leader());
@@ -190,6 +189,7 @@ public final class ClusterAccounts {
     this.certificates = certificates;
     this.clock = clock;
     this.wakeUsers = wakeUsers;
+    this.closing = new ClosingObserver(client, clock);
     lastReached = clock.instant();
     stores.logInWith(
         () -> session().map(each -> logins(each.cluster().settings())).orElse(List.of()));
@@ -240,11 +240,15 @@ public final class ClusterAccounts {
         && Objects.equals(status.observedGeneration(), cluster.getMetadata().getGeneration())) {
       applied = status.access() == null ? cluster.getSpec().auth() : status.access().auth();
       clusterId = status.clusterID();
+      readyClusterId = clusterId;
     }
   }
 
   /// Why the store is not as `spec.auth` says; null if it is.
   public @Nullable Finding finding(ClusterSettings settings) {
+    if (rejection != null) {
+      return rejection;
+    }
     AuthSpec auth = settings.spec().auth();
     // The accounts of a paused cluster are not read.
     boolean isClosed = closedSince != null || (mayBeClosed && !settings.spec().paused());
@@ -261,13 +265,14 @@ public final class ClusterAccounts {
     return session().map(each -> each.last().get()).map(seen -> seen.store().enabled());
   }
 
-  /// The last result of [AuthRules#warnings] for this store.
+  /// The last result of [AccountWarnings] for this store.
   public List<Finding> warnings() {
     return warnings;
   }
 
   /// Passes an observation on to the users' loops. It makes no call.
-  public void publish(Cluster cluster) {
+  public void publish(Cluster cluster, ClusterRecord observed) {
+    record = observed;
     Session before = session;
     if (before != null && before.cluster().equals(cluster)) {
       return;
@@ -275,7 +280,6 @@ public final class ClusterAccounts {
     boolean isOtherStore = cluster.id() != null && !cluster.id().equals(clusterId);
     if (isOtherStore) {
       stores.logOut();
-      agreement.forget();
       warnings = clusterId == null ? warnings : List.of();
       clusterId = cluster.id();
       applied = null;
@@ -284,7 +288,14 @@ public final class ClusterAccounts {
       mayBeClosed = cluster.settings().hasAdminPort() && !cluster.isStandby();
     }
     // The IDs that a new operator finds are old, as a rule, and must not end a cluster's readiness.
-    if (agreement.observe(cluster.state(), cluster.awaited()) && before != null) {
+    boolean beginsAgain =
+        before != null
+            && Comparison.beginsAgain(
+                before.cluster().state(),
+                before.cluster().awaited(),
+                cluster.state(),
+                cluster.awaited());
+    if (beginsAgain) {
       applied = null;
       finding = null;
       closedSince = null;
@@ -306,38 +317,52 @@ public final class ClusterAccounts {
                 ? new AccountCalls(stores, System::nanoTime)
                 : before.calls(),
             verified,
-            agreement.comparison(),
+            before == null || isOtherStore || beginsAgain ? new Comparison() : before.comparison(),
             new AtomicReference<>());
     stores.keepOnly(cluster.leader() == null ? List.of() : List.of(cluster.leader()));
     lastFinished = Instant.EPOCH;
     wakeUsers.run();
   }
 
-  /// The value of [Labels#AWAITED_ACCOUNTS] for a Pod of a bootstrapped cluster that is created
-  /// now.
-  ///
-  /// @param isRestart whether an edit restarts its member
-  public Optional<String> awaitedByNewPod(List<StoreUser> cached, boolean isRestart) {
-    Cluster cluster = session().orElseThrow().cluster();
-    ClusterSettings settings = cluster.settings();
-    return cluster.isStandby()
-        ? Optional.empty()
-        : agreement.ofNewPod(
-            settings.spec().auth(), cached, isRestart && !isOutdated(settings, cached));
+  /// Sets what starts a pass of the cluster's loop.
+  public void onDemand(Runnable wake) {
+    wakeCluster = wake;
   }
 
-  private boolean isOutdated(ClusterSettings settings, List<StoreUser> cached) {
-    Supplier<String> rootPassword =
-        () -> read(settings, UserSecret.of(settings, BuiltInUser.ROOT, true)).password();
-    return agreement.isOutdated(settings.spec().auth(), cached, rootPassword, clock.instant());
+  /// Whether [ClosingRules#holdsBack] a user. The cluster's loop is woken then, to change the
+  /// record.
+  boolean holdsBack(StoredAccounts store, StoreUser user) {
+    boolean waits = ClosingRules.holdsBack(record, store, user);
+    if (waits) {
+      wakeCluster.run();
+    }
+    return waits;
   }
 
-  private static String newId() {
-    return HexFormat.of().toHexDigits(new SecureRandom().nextLong());
+  /// The result of [ClosingRules#ofNewPod] for a Pod that is created now.
+  public Optional<String> awaitedByNewPod(
+      List<StoreUser> cached, List<ClosingRules.MemberPod> pods, boolean isRestart) {
+    return ClosingRules.ofNewPod(record, unread(session().orElseThrow(), cached, pods), isRestart);
+  }
+
+  /// The observation for [ClosingRules] without the store's accounts.
+  private ClosingRules.Observed unread(
+      Session current, List<StoreUser> cached, List<ClosingRules.MemberPod> pods) {
+    return new ClosingRules.Observed(
+        current.cluster().state(),
+        pods,
+        closing.declaration(current, record, cached, null),
+        ClosingRules.Progress.PENDING,
+        ClosingObserver.newId());
   }
 
   /// Takes the steps that are due, for one time slice. Returns whether to call it again soon.
-  public boolean sync(List<StoreUser> cached, List<Pod> pods) {
+  ///
+  /// @param executor performs a step of the cluster. It gets at most one
+  public boolean sync(
+      List<StoreUser> cached,
+      List<ClosingRules.MemberPod> pods,
+      Function<Step, StepOutcome> executor) {
     Session current = session().orElseThrow();
     ClusterSettings settings = current.cluster().settings();
     Set<String> names = UserRules.declared(cached.stream());
@@ -345,16 +370,20 @@ public final class ClusterAccounts {
       return false;
     }
     declared = names;
+    rejection = null;
     lastFinished = clock.instant();
     if (current.cluster().obstacle().isPresent()) {
       maybeCreateOwnSecret(settings);
       maybeRememberLogin(settings);
-      maybeClose(settings, cached, pods);
-      return false;
+      return !settings.spec().paused()
+          && pods.stream().anyMatch(ClosingRules.MemberPod::isDown)
+          && ClosingRules.next(record, unread(current, cached, pods))
+              .filter(step -> perform(step, executor))
+              .isPresent();
     }
     maybeRememberLogin(settings);
     try {
-      boolean hasWork = takeSteps(current, cached);
+      boolean hasWork = takeSteps(current, cached, pods, executor);
       lastReached = clock.instant();
       lastFinished = hasWork ? Instant.EPOCH : lastFinished;
       return hasWork;
@@ -375,45 +404,26 @@ public final class ClusterAccounts {
     return false;
   }
 
-  /// Makes the members that are down start closed, if the declared accounts have changed meanwhile.
-  private void maybeClose(ClusterSettings settings, List<StoreUser> cached, List<Pod> pods) {
-    List<Pod> down =
-        pods.stream()
-            .filter(pod -> MemberArguments.hasAdminPort(pod) && !PodMapper.isReady(pod))
-            .filter(pod -> !pod.isMarkedForDeletion() && ClusterObjects.isOwn(settings, pod))
-            .toList();
-    if (clusterId != null
-        && !settings.spec().paused()
-        && !down.isEmpty()
-        && isOutdated(settings, cached)) {
-      down.forEach(pod -> close(settings, pod));
+  /// Performs a step of the cluster. Returns false if it is rejected, which is reported and must
+  /// hold up no revocation. Otherwise the observation is out of date, and the next is due.
+  private boolean perform(Step step, Function<Step, StepOutcome> executor) {
+    StepOutcome outcome = executor.apply(step);
+    if (outcome instanceof StepOutcome.Rejected rejected) {
+      rejection =
+          new Finding(
+              Reason.REQUEST_REJECTED,
+              "Kubernetes rejects %s: %s".formatted(step.title(), rejected.why()));
+      return false;
     }
-  }
-
-  private void close(ClusterSettings settings, Pod pod) {
-    String before = PodMapper.annotation(pod, Labels.AWAITED_ACCOUNTS);
-    String awaited = agreement.renewed(before);
-    if (awaited.equals(before)) {
-      return;
+    if (step instanceof Step.OpenStore && outcome instanceof StepOutcome.NotApplied(String why)) {
+      rejection = new Finding(Reason.PROGRESSING, "cannot open the store: " + why);
+      return false;
     }
-    var patch = JsonNodeFactory.instance.objectNode();
-    patch
-        .putObject("metadata")
-        .put("uid", pod.getMetadata().getUid())
-        .putObject("annotations")
-        .put(Labels.AWAITED_ACCOUNTS, awaited);
-    String member = pod.getMetadata().getName();
-    try {
-      client
-          .pods()
-          .inNamespace(settings.naming().namespace())
-          .withName(member)
-          .patch(KubernetesClients.patch(PatchType.JSON_MERGE), patch.toString());
-      LOG.info(
-          "{}: {} will reject clients until its users are as declared", name(settings), member);
-    } catch (KubernetesClientException e) {
-      LOG.warn("{}: cannot annotate Pod {}: {}", name(settings), member, ApiRejection.message(e));
+    if (step instanceof Step.OpenStore) {
+      session().ifPresent(current -> current.calls().invalidate());
     }
+    lastFinished = Instant.EPOCH;
+    return true;
   }
 
   /// Creates the operator's password early if there is no admin port. A restore's Job needs it.
@@ -428,16 +438,30 @@ public final class ClusterAccounts {
 
   /// Performs steps for one time slice, and returns whether more are due. Before the first change
   /// it takes the exclusive lock, and decides again.
-  private boolean takeSteps(Session current, List<StoreUser> cached) throws InterruptedException {
+  private boolean takeSteps(
+      Session current,
+      List<StoreUser> cached,
+      List<ClosingRules.MemberPod> pods,
+      Function<Step, StepOutcome> executor)
+      throws InterruptedException {
     ClusterSettings settings = current.cluster().settings();
     var secrets = new HashMap<String, UserCredentials>();
     Instant began = clock.instant();
     while (true) {
       boolean hasTime = isWithin(TIME_SLICE, began);
-      switch (decide(current, cached, secrets)) {
-        case AccountStep.Report report -> {
-          applied = settings.spec().auth();
-          finding = report.finding();
+      Decided next = decide(current, cached, pods, secrets);
+      if (next.step() instanceof AccountStep.Report report) {
+        applied = settings.spec().auth();
+        finding = report.finding();
+      }
+      if (rejection == null && next.first() != null && perform(next.first(), executor)) {
+        return true;
+      }
+      switch (next.step()) {
+        case AccountStep.Open _ -> {
+          return false;
+        }
+        case AccountStep.Report _ -> {
           return AuthRules.CONFIGURING.equals(finding);
         }
         case AccountStep.WriteSecret(String username) -> {
@@ -459,8 +483,14 @@ public final class ClusterAccounts {
     }
   }
 
-  private AccountStep decide(
-      Session current, List<StoreUser> cached, Map<String, UserCredentials> secrets) {
+  /// @param first the step of the cluster that comes before the one for the accounts
+  private record Decided(@Nullable Step first, AccountStep step) {}
+
+  private Decided decide(
+      Session current,
+      List<StoreUser> cached,
+      List<ClosingRules.MemberPod> pods,
+      Map<String, UserCredentials> secrets) {
     ClusterSettings settings = current.cluster().settings();
     ObservedAccounts seen = current.observe(clock.instant());
     var builtIn = new EnumMap<BuiltInUser, ObservedCredentials>(BuiltInUser.class);
@@ -478,12 +508,10 @@ public final class ClusterAccounts {
     discountGap();
     Instant since = Objects.requireNonNullElse(closedSince, clock.instant());
     Set<String> awaited = current.cluster().awaited();
-    closedSince = seen.closed() || !Agreement.isOpen(seen.store(), awaited) ? since : null;
+    boolean isOpen = ClosingRules.isOpen(seen, awaited);
+    closedSince = isOpen ? null : since;
     mayBeClosed = false;
-    warnings =
-        seen.closed()
-            ? List.of()
-            : AuthRules.warnings(seen, builtIn.keySet(), current.cluster().isRestored());
+    warnings = seen.closed() ? List.of() : AccountWarnings.of(seen, builtIn.keySet(), record);
     List<String> orphans = AuthRules.orphans(seen.store(), builtIn.keySet(), declared);
     AccountStep step =
         AuthRules.next(
@@ -496,15 +524,25 @@ public final class ClusterAccounts {
                 current.verified(),
                 Duration.between(since, clock.instant()).abs(),
                 awaited,
-                agreement.compared(cached),
+                current.comparison().compared(cached),
                 current.cluster().serves()));
     UserCredentials root = secrets.get(BuiltInUser.ROOT.username());
-    agreement.found(
-        step,
-        orphans,
-        new Agreement.Declaration(
-            settings.spec().auth(), declared, root == null ? null : root.password()));
-    return step;
+    Declaration declaration =
+        closing.declaration(current, record, cached, root == null ? null : root.version());
+    var observed =
+        new ClosingRules.Observed(
+            current.cluster().state(),
+            pods.stream().filter(pod -> awaited.contains(pod.awaited())).toList(),
+            orphans.isEmpty() ? declaration : declaration.besideOrphans(),
+            ClosingRules.Progress.of(
+                step, isOpen, current.comparison().isComplete(Declaration.users(settings, cached))),
+            ClosingObserver.newId());
+    boolean wasReady = Objects.equals(readyClusterId, record.clusterId());
+    return new Decided(
+        RestoredUserRules.next(record, seen, wasReady, clock.instant())
+            .or(() -> ClosingRules.next(record, observed))
+            .orElse(null),
+        step);
   }
 
   /// Leaves a gap out of the wait for the users, and ends the backoff that it has put them in.

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class UserCredentials {
   private final KubernetesClient client;
   private final UserSecret secret;
+  private UserSecret.@Nullable Sources sources;
   private UserSecret.@Nullable Draft draft;
   private @Nullable Finding fault;
 
@@ -32,7 +33,8 @@ final class UserCredentials {
 
   void read(ClusterSettings settings, CertificateObserver certificates, Instant now) {
     try {
-      draft = secret.draft(client, settings, certificates, now);
+      sources = secret.read(client);
+      draft = secret.draft(sources, settings, certificates, now);
       fault = draft.fault();
     } catch (UserSecret.Unusable e) {
       fault = new Finding(Reason.INVALID_SECRET, String.valueOf(e.getMessage()));
@@ -84,9 +86,9 @@ final class UserCredentials {
         previous);
   }
 
-  /// The password that the user should have; empty if it has none, or the Secrets cannot be used.
-  String password() {
-    return draft == null ? "" : Objects.toString(draft.password(), "");
+  /// The version of the Secrets that these credentials come from.
+  String version() {
+    return sources == null ? UserSecret.UNREADABLE : sources.version();
   }
 
   boolean isMissing() {
@@ -97,6 +99,7 @@ final class UserCredentials {
   Optional<Finding> write() {
     try {
       draft = Objects.requireNonNull(draft).write(client);
+      sources = new UserSecret.Sources(draft.before(), Objects.requireNonNull(sources).given());
       return Optional.empty();
     } catch (KubernetesClientException e) {
       fail(e);

@@ -182,10 +182,7 @@ public final class UserReconciler implements Reconciler<StoreUser> {
     Finding obstacle = session.cluster().obstacle().orElse(null);
     if (obstacle != null) {
       if (obstacle.reason() == Reason.NO_QUORUM) {
-        UserSecret secret = UserSecret.of(user, "", clock.instant());
-        session
-            .comparison()
-            .recheck(user, () -> accounts.read(session.cluster().settings(), secret).password());
+        session.comparison().saw(user, versionOfSecrets(session, user));
       }
       if (!status.isSettled()
           || session.cluster().isStandby()
@@ -221,7 +218,10 @@ public final class UserReconciler implements Reconciler<StoreUser> {
     var rules = new UserRules(seen, user);
     Optional<Finding> obstacle = rules.obstacle(namesakes);
     if (obstacle.isPresent() && rules.revokeDespiteObstacle(clock.instant()).isEmpty()) {
-      session.comparison().finish(user, new AccountStep.Report(obstacle.get(), false), null);
+      session
+          .comparison()
+          .finish(
+              user, new AccountStep.Report(obstacle.get(), false), versionOfSecrets(session, user));
       status.report(obstacle.get());
       return true;
     }
@@ -245,7 +245,7 @@ public final class UserReconciler implements Reconciler<StoreUser> {
         step = new UserRules(seen, user).next(namesakes, credentials, clock.instant());
         if (step instanceof AccountStep.Update update) {
           session.comparison().invalidate(user);
-          if (!isCurrent(user)) {
+          if (accounts.holdsBack(seen.store(), user) || !isCurrent(user)) {
             return false;
           }
           LOG.info(
@@ -263,19 +263,28 @@ public final class UserReconciler implements Reconciler<StoreUser> {
         lock.unlock();
       }
       if (step instanceof AccountStep.Report report) {
-        session.comparison().finish(user, report, secret.password());
+        session.comparison().finish(user, report, secret.version());
         status.report(report, seen, credentials);
         return true;
       }
       Optional<Finding> failure =
           step instanceof AccountStep.WriteSecret ? secret.write() : Optional.empty();
       if (failure.isPresent()) {
-        session.comparison().finish(user, new AccountStep.Report(failure.get(), false), "");
+        session
+            .comparison()
+            .finish(user, new AccountStep.Report(failure.get(), false), secret.version());
         status.report(failure.get());
         return true;
       }
     }
     return false;
+  }
+
+  /// The Secrets of a namespace that the cluster does not allow are never read.
+  private String versionOfSecrets(ClusterAccounts.Session session, StoreUser user) {
+    return Declaration.mayHaveAccount(session.cluster().settings(), user)
+        ? UserSecret.of(user, "", clock.instant()).version(client)
+        : UserSecret.UNREADABLE;
   }
 
   /// Whether the API server has this version of the object. A stale one could undo a revocation.

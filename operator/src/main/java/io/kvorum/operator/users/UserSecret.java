@@ -60,6 +60,9 @@ record UserSecret(
     @Nullable SecretKeyRef given,
     String prefix,
     Duration overlap) {
+  /// Stands for the version of Secrets that Kubernetes does not hand out.
+  static final String UNREADABLE = "unreadable";
+
   /// The longest password. bcrypt ignores further bytes.
   private static final int MAX_PASSWORD_BYTES = 72;
 
@@ -78,6 +81,22 @@ record UserSecret(
 
     Unusable(String message) {
       super(message, null, false, false);
+    }
+  }
+
+  /// The Secrets that a user's credentials come from; null for one that does not exist.
+  ///
+  /// @param own the one that the operator writes
+  record Sources(@Nullable Secret own, @Nullable Secret given) {
+    /// Changes with the password, and tells nothing about it.
+    String version() {
+      return version(own) + " " + version(given);
+    }
+
+    private static String version(@Nullable Secret secret) {
+      return secret == null
+          ? "none"
+          : secret.getMetadata().getUid() + "@" + secret.getMetadata().getResourceVersion();
     }
   }
 
@@ -120,12 +139,9 @@ record UserSecret(
 
     /// Creates or updates the Secret, and returns the draft as it is afterwards.
     Draft write(KubernetesClient client) {
-      if (before == null) {
-        client.resource(wanted).create();
-      } else {
-        client.resource(wanted).update();
-      }
-      return new Draft(wanted, wanted, fault);
+      Secret written =
+          before == null ? client.resource(wanted).create() : client.resource(wanted).update();
+      return new Draft(written, written, fault);
     }
   }
 
@@ -176,14 +192,25 @@ record UserSecret(
         Duration.ZERO);
   }
 
-  /// Reads the Secrets, and returns this one as it should be. Values that are still valid stay.
+  Sources read(KubernetesClient client) {
+    return new Sources(
+        read(client, metadata.getName()), given == null ? null : read(client, given.name()));
+  }
+
+  /// The [Sources#version] of the Secrets as they are now.
+  String version(KubernetesClient client) {
+    try {
+      return read(client).version();
+    } catch (KubernetesClientException _) {
+      return UNREADABLE;
+    }
+  }
+
+  /// Returns this Secret as it should be. Values that are still valid stay.
   Draft draft(
-      KubernetesClient client,
-      ClusterSettings settings,
-      CertificateObserver certificates,
-      Instant now)
+      Sources sources, ClusterSettings settings, CertificateObserver certificates, Instant now)
       throws Unusable, GeneralSecurityException {
-    Secret before = read(client, metadata.getName());
+    Secret before = sources.own();
     if (before != null
         && !Objects.equals(
             before.getMetadata().getAnnotations().get(Labels.USER),
@@ -207,7 +234,9 @@ record UserSecret(
       try {
         data.put(
             "password",
-            given != null ? givenPassword(client, given) : last.orElseGet(Secrets::newPassword));
+            given != null
+                ? givenPassword(sources.given(), given)
+                : last.orElseGet(Secrets::newPassword));
       } catch (Unusable e) {
         data.put("password", last.orElseThrow(() -> e));
         fault = new Finding(Reason.INVALID_SECRET, String.valueOf(e.getMessage()));
@@ -280,8 +309,7 @@ record UserSecret(
   }
 
   /// Reads the password from the user's own Secret, without the line break that `echo` adds.
-  private String givenPassword(KubernetesClient client, SecretKeyRef from) throws Unusable {
-    Secret secret = read(client, from.name());
+  private String givenPassword(@Nullable Secret secret, SecretKeyRef from) throws Unusable {
     if (secret == null) {
       throw new Unusable(
           "Secret %s does not exist; create it with the key %s".formatted(from.name(), from.key()));
@@ -310,7 +338,7 @@ record UserSecret(
   Optional<String> currentPassword(KubernetesClient client) {
     try {
       return given != null
-          ? Optional.of(givenPassword(client, given))
+          ? Optional.of(givenPassword(read(client, given.name()), given))
           : text(read(client, metadata.getName()), "password");
     } catch (Unusable | KubernetesClientException _) {
       return Optional.empty();

@@ -1,5 +1,6 @@
 /// Authentication, users and tenants. `AuthRules` decides for `ClusterAccounts`, in a cluster's
-/// loop. `UserRules` decides for `UserReconciler`, in the loop of one StoreUser.
+/// loop, and `ClosingRules` when members reject clients meanwhile. `UserRules` decides for
+/// `UserReconciler`, in the loop of one StoreUser.
 @NullMarked
 package io.kvorum.operator.users;
 

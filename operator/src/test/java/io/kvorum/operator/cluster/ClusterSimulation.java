@@ -1245,7 +1245,11 @@ public final class ClusterSimulation {
       }
       case Step.UpdateCertificates update -> certificates.update(update.change(), stateVersion);
       case Step.RefreshMount refresh -> certificates.refresh(refresh.member());
-      case Step.DeleteService _, Step.OfStandby _, Step.SetVolumeOwner _ ->
+      case Step.DeleteService _,
+          Step.CloseMember _,
+          Step.OpenStore _,
+          Step.OfStandby _,
+          Step.SetVolumeOwner _ ->
           throw new AssertionError("nothing here calls for " + step);
       case Step.AdoptMembers _ -> kubernetes.inherit();
       case Step.UpdateClusterState(ClusterRecord clusterRecord, var _) ->

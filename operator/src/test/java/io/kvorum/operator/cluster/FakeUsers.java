@@ -10,6 +10,7 @@ import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kvorum.crds.AuthSpec;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
+import io.kvorum.crds.RestoredData;
 import io.kvorum.crds.SecretKeyRef;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreUser;
@@ -33,16 +34,23 @@ import io.kvorum.node.proto.tenancy.ListedRole;
 import io.kvorum.node.proto.tenancy.ListedUser;
 import io.kvorum.node.proto.tenancy.SetOwnerRequest;
 import io.kvorum.node.proto.tenancy.SetTenantRequest;
+import io.kvorum.operator.model.AccountsRecord;
 import io.kvorum.operator.model.BuiltInUser;
+import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.RestoreRecord;
+import io.kvorum.operator.model.Step;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.operator.users.AccountStep;
-import io.kvorum.operator.users.Agreement;
+import io.kvorum.operator.users.AccountWarnings;
 import io.kvorum.operator.users.AuthRules;
+import io.kvorum.operator.users.ClosingRules;
+import io.kvorum.operator.users.Comparison;
+import io.kvorum.operator.users.Declaration;
 import io.kvorum.operator.users.ObservedAccounts;
 import io.kvorum.operator.users.ObservedCredentials;
+import io.kvorum.operator.users.RestoredUserRules;
 import io.kvorum.operator.users.StoredAccounts;
 import io.kvorum.operator.users.TenantKeys;
 import io.kvorum.operator.users.UserRules;
@@ -64,8 +72,9 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// A cluster's `spec.auth`, StoreUsers, Secrets and accounts, under the real [AuthRules] and
-/// [UserRules]. The cache may be stale or empty, and the operator may crash after any call.
+/// A cluster's `spec.auth`, StoreUsers, Secrets and accounts, under the real [AuthRules],
+/// [ClosingRules] and [UserRules]. The cache may be stale or empty, and the operator may crash
+/// after any call.
 ///
 /// Invariants: a declared user is not revoked; an invalid edit takes no permission; two tenants
 /// never share a key, nor does one get the keys that another has left; no key is deleted; an
@@ -89,6 +98,7 @@ public final class FakeUsers {
     EXISTING_POD_STAYS_OPEN,
     USERS_ARE_NOT_AWAITED,
     ID_IS_USED_AGAIN,
+    NEW_USER_IS_NOT_HELD_BACK,
     EVERY_OUTAGE_CLOSES,
     SERVING_MEMBER_IS_IGNORED,
     EVERY_RESTART_CLOSES,
@@ -124,7 +134,11 @@ public final class FakeUsers {
       List.of(new StoreUserSpec.KeyPermission(null, "z", "a", null));
 
   private static final DataOrigin RESTORED =
-      new DataOrigin(new RestoreRecord("demo-1", "", null, null), null, null, null, false);
+      ClusterRecord.NONE
+          .restoring(
+              new RestoreRecord(
+                  "demo-1", "", null, new RestoredData("a backup", 9, null, "c", "1s", null, null)))
+          .origin();
 
   private final ClusterSimulation sim;
   private final Set<Bug> bugs = EnumSet.noneOf(Bug.class);
@@ -135,6 +149,10 @@ public final class FakeUsers {
   private final Map<String, String> given = new TreeMap<>(Map.of("default/root/password", "first"));
   private final Map<String, Saved> secrets = new TreeMap<>();
   private boolean clusterExists = true;
+  private ClusterRecord record = ClusterRecord.NONE;
+
+  /// What each Secret held when it was last read, and its version then.
+  private final Map<String, Map.Entry<String, Integer>> versions = new HashMap<>();
 
   // The store.
   private final NavigableMap<String, ListedUser> users = new TreeMap<>();
@@ -146,21 +164,23 @@ public final class FakeUsers {
 
   private boolean enabled;
   private boolean decided;
-  private boolean podAwaitsAuth = true;
+  private boolean podAwaitsAuth;
 
   // The members. They start and stop together, but for a survivor.
   private boolean hasSurvivor;
   private boolean hasPods = true;
   private boolean podsAreNew;
   private boolean runs = true;
-  private String annotation = "";
-  private String awaitedAtStart = "";
+  private String annotation;
+  private String awaitedAtStart;
 
   /// What must not work when the members next admit a client.
   private Set<String> revokedInOutage = Set.of();
 
   // The operator.
-  private Agreement agreement = new Agreement(this::newId);
+  private Comparison comparison = new Comparison();
+  private ClosingRules.State lastState = ClosingRules.State.DOWN;
+  private Set<String> lastAwaited = Set.of();
   private Map<String, StoreUser> cache = Map.of();
   private int staleSteps;
   private int callsUntilCrash = -1;
@@ -176,6 +196,7 @@ public final class FakeUsers {
 
   private boolean settled;
   private int serial;
+  private int ids;
 
   /// Whether a status has named a problem since this was last cleared.
   boolean complained;
@@ -185,6 +206,11 @@ public final class FakeUsers {
 
   /// The user whose loop makes no progress.
   String stuckUser = "";
+
+  boolean isClusterLoopStuck;
+
+  /// The users that a warning has named since the last restore.
+  private final Set<String> named = new HashSet<>();
 
   /// Whether the members have waited so long that the operator may delete users to open them.
   private boolean isOverdue;
@@ -197,6 +223,10 @@ public final class FakeUsers {
 
   public FakeUsers(ClusterSimulation sim) {
     this.sim = sim;
+    annotation = "";
+    annotation = ofNewPod(ClosingRules.State.DOWN, false);
+    awaitedAtStart = annotation;
+    record = record.formed("new");
   }
 
   private static List<ClusterSettings> tenants(String... lists) {
@@ -327,7 +357,7 @@ public final class FakeUsers {
     settled = false;
   }
 
-  private void edit(String key, RandomGenerator random) {
+  void edit(String key, RandomGenerator random) {
     String[] parts = key.split("/", 2);
     StoreUser before = objects.get(key);
     var user = new StoreUser();
@@ -392,22 +422,28 @@ public final class FakeUsers {
     createPods(false);
   }
 
-  private void createPods(boolean isPlainRestart) {
-    agreement.observe(Agreement.State.DOWN, Set.of());
+  private void createPods(boolean isRestart) {
+    publish(ClosingRules.State.DOWN);
     hasPods = true;
     podsAreNew = true;
-    if (!bugs.contains(Bug.NEW_POD_IS_OPEN)) {
-      annotation = ofNewPod(isPlainRestart);
+    podAwaitsAuth = false;
+    if (!bugs.contains(isRestart ? Bug.NO_RESTART_CLOSES : Bug.NEW_POD_IS_OPEN)) {
+      annotation =
+          ofNewPod(ClosingRules.State.DOWN, isRestart && !bugs.contains(Bug.EVERY_RESTART_CLOSES));
     }
   }
 
   /// The only member gets a Pod after an edit, from an operator that has seen all other changes.
   void createPodOfEdit() {
     cache = new TreeMap<>(objects);
-    agreement.observe(Agreement.State.DOWN, Set.of());
-    createPods(
-        bugs.contains(Bug.NO_RESTART_CLOSES)
-            || (!isOutdated(sim.now) && !bugs.contains(Bug.EVERY_RESTART_CLOSES)));
+    cache.values().forEach(user -> comparison.saw(user, version(user)));
+    createPods(true);
+  }
+
+  /// Nobody may use the new store before it asks for a login.
+  void expectClosed() {
+    revokedInOutage = undeclaredAccess();
+    checkOutage();
   }
 
   /// An edit restarts the only member, and nothing else happens meanwhile.
@@ -420,13 +456,13 @@ public final class FakeUsers {
 
   /// An edit restarts one of several members. The others have a leader throughout.
   void restartOneMember() {
-    agreement.observe(state(), awaited());
-    assertThat(ofNewPod(false)).as("the ID of a Pod that joins a serving store").isEmpty();
+    assertThat(ofNewPod(state(), false)).as("the ID of a Pod that joins a serving store").isEmpty();
   }
 
-  private String ofNewPod(boolean isPlainRestart) {
-    return agreement
-        .ofNewPod(settings.spec().auth(), List.copyOf(cache.values()), isPlainRestart)
+  private String ofNewPod(ClosingRules.State state, boolean isRestart) {
+    var seen = observe(state, declaration(sim.now), ClosingRules.Progress.PENDING);
+    return ClosingRules.ofNewPod(record, seen, isRestart)
+        .map(id -> bugs.contains(Bug.ID_IS_USED_AGAIN) ? "id" : id)
         .orElse("");
   }
 
@@ -470,7 +506,7 @@ public final class FakeUsers {
   /// As if `spec.auth.enabled` had been false until now. So the operator has not applied today's.
   void disableAuth() {
     enabled &= !decided;
-    agreement.forget();
+    record = record.withAccounts(AccountsRecord.of(record).agreeing(null, null));
   }
 
   // ---- backups and imports
@@ -493,6 +529,9 @@ public final class FakeUsers {
     enabled = backup.enabled();
     decided = enabled && bugs.contains(Bug.RESTORED_STORE_IS_OPEN);
     tenantsWereApplied = false;
+    record = record.formed("restored" + ++serial).with(RESTORED);
+    named.clear();
+    podAwaitsAuth = true;
     hasPods = true;
     podsAreNew = false;
     hasSurvivor = false;
@@ -505,8 +544,8 @@ public final class FakeUsers {
 
   /// Authentication was disabled in the backup, and in the spec when the Pod was created.
   void restoreIntoOpenPod(Backup backup) {
-    podAwaitsAuth = false;
     restore(new Backup(false, backup.users(), backup.roles(), backup.passwords(), backup.keys()));
+    podAwaitsAuth = false;
   }
 
   /// The members have no admin port, so they serve at once what the restore's Job has left, and
@@ -595,7 +634,9 @@ public final class FakeUsers {
   }
 
   public boolean servesClients() {
-    return decided && runs && role(ManagedUsers.AGREED_ROLE).getOwner().contains(awaitedAtStart);
+    return (decided || !(enabled || podAwaitsAuth))
+        && runs
+        && role(ManagedUsers.AGREED_ROLE).getOwner().contains(awaitedAtStart);
   }
 
   /// Whether the last step found nothing to do, and nothing has happened since.
@@ -649,8 +690,8 @@ public final class FakeUsers {
     } else {
       staleSteps--;
     }
-    Agreement.State state = state();
-    if (agreement.observe(state, awaited()) || !runs) {
+    ClosingRules.State state = state();
+    if (publish(state) || !runs) {
       closedSince = null;
     }
     if (!runs) {
@@ -663,57 +704,109 @@ public final class FakeUsers {
       stepCluster(now, state);
     }
     cache.values().forEach(user -> stepUser(user, now));
-    if (usersFirst) {
+    // The cluster's loop polls, so it always sees what the others have found last.
+    if (usersFirst || settled) {
       stepCluster(now, state);
     }
     tenantsWereApplied |= settled && VALID.contains(settings);
   }
 
-  private Agreement.State state() {
+  private ClosingRules.State state() {
     if (!runs) {
-      return Agreement.State.DOWN;
+      return ClosingRules.State.DOWN;
     }
     return servesClients() || (hasSurvivor && !bugs.contains(Bug.SERVING_MEMBER_IS_IGNORED))
-        ? Agreement.State.SERVING
-        : Agreement.State.CLOSED;
+        ? ClosingRules.State.SERVING
+        : ClosingRules.State.CLOSED;
+  }
+
+  /// Returns whether the comparison begins again.
+  private boolean publish(ClosingRules.State state) {
+    boolean beginsAgain = Comparison.beginsAgain(lastState, lastAwaited, state, awaited());
+    comparison = beginsAgain ? new Comparison() : comparison;
+    lastState = state;
+    lastAwaited = awaited();
+    return beginsAgain;
   }
 
   private Set<String> awaited() {
     return annotation.isEmpty() ? Set.of() : Set.of(annotation);
   }
 
-  private String newId() {
-    return bugs.contains(Bug.ID_IS_USED_AGAIN) ? "id" : "<" + ++serial + ">";
-  }
-
   private void stepInOutage(Instant now) {
     verified.clear();
-    boolean isOutdated = isOutdated(now);
-    if (!hasPods || !survives()) {
+    cache.values().forEach(user -> comparison.saw(user, version(user)));
+    if (!hasPods) {
       return;
     }
-    if (bugs.contains(Bug.EVERY_OUTAGE_CLOSES)
-        || (isOutdated && !bugs.contains(Bug.EXISTING_POD_STAYS_OPEN))) {
-      annotation = agreement.renewed(annotation);
+    Declaration declared = declaration(now);
+    if (bugs.contains(Bug.EVERY_OUTAGE_CLOSES)) {
+      declared = declared.besideOrphans();
     }
+    ClosingRules.next(record, observe(state(), declared, ClosingRules.Progress.PENDING))
+        .filter(_ -> !bugs.contains(Bug.EXISTING_POD_STAYS_OPEN))
+        .ifPresent(this::perform);
     // The operator has had its chance to notice, unless its cache was stale.
     if (settled) {
       revokedInOutage = undeclaredAccess();
     }
   }
 
-  private boolean isOutdated(Instant now) {
-    List<StoreUser> cached = List.copyOf(cache.values());
-    for (StoreUser user : cached) {
-      agreement.comparison().recheck(user, () -> password(credentials(user, now)));
-    }
-    return agreement.isOutdated(settings.spec().auth(), cached, () -> password(ofRoot(now)), now);
+  private ClosingRules.Observed observe(
+      ClosingRules.State state, Declaration declared, ClosingRules.Progress progress) {
+    var pod = new ClosingRules.MemberPod("demo-1", "", annotation, !runs);
+    return new ClosingRules.Observed(state, List.of(pod), declared, progress, "<" + ++ids + ">");
   }
 
-  private static String password(ObservedCredentials credentials) {
-    return credentials.usable() == null
-        ? ""
-        : Objects.toString(credentials.usable().password(), "");
+  private Declaration declaration(Instant now) {
+    List<StoreUser> declared = Declaration.users(settings, List.copyOf(cache.values()));
+    declared.stream()
+        .filter(user -> !comparison.knows(user))
+        .forEach(user -> comparison.saw(user, version(user)));
+    AuthSpec auth = settings.spec().auth();
+    return Declaration.of(
+        settings,
+        record.clusterId(),
+        comparison.versions(declared, now),
+        version(
+            settings.naming().namespace() + "/root",
+            auth == null ? null : auth.rootPasswordSecretRef()));
+  }
+
+  private String version(StoreUser user) {
+    return version(key(user), user.getSpec().credentials().passwordSecretRef());
+  }
+
+  private String version(String key, @Nullable SecretKeyRef from) {
+    String held = secrets.get(key) + " " + givenPassword(key, from);
+    return versions
+        .merge(
+            key, Map.entry(held, ++ids), (last, next) -> last.getKey().equals(held) ? last : next)
+        .getValue()
+        .toString();
+  }
+
+  private @Nullable String givenPassword(String key, @Nullable SecretKeyRef from) {
+    return from == null
+        ? null
+        : given.get(key.substring(0, key.indexOf('/') + 1) + from.name() + "/" + from.key());
+  }
+
+  private void perform(Step step) {
+    settled = false;
+    if (!survives()) {
+      return;
+    }
+    switch (step) {
+      case Step.UpdateClusterState save -> record = save.clusterRecord();
+      case Step.CloseMember close -> annotation = close.awaited();
+      case Step.OpenStore open -> {
+        var ofRole = SetOwnerRequest.newBuilder().setRole(ManagedUsers.AGREED_ROLE);
+        call(ofRole.setOwner(String.join(",", open.ids())).build());
+        checkOutage();
+      }
+      default -> throw new AssertionError("nothing here calls for " + step);
+    }
   }
 
   private ObservedCredentials ofRoot(Instant now) {
@@ -736,7 +829,7 @@ public final class FakeUsers {
             settings,
             new StoredAccounts(enabled, decided, users, roles, Set.of())
                 .lookingUp(settings, this::hasKeys),
-            AuthRules.awaitsAuth(settings, podAwaitsAuth, RESTORED));
+            AuthRules.awaitsAuth(settings, podAwaitsAuth, record.origin()));
     if (bugs.contains(Bug.INVALID_TENANT_IS_DROPPED) && seen.tenants().fault() != null) {
       seen.tenants().byNamespace().remove("a");
     }
@@ -748,7 +841,10 @@ public final class FakeUsers {
         && !keys.subMap(range.start().toStringUtf8(), range.end().toStringUtf8()).isEmpty();
   }
 
-  private void stepCluster(Instant now, Agreement.State state) {
+  private void stepCluster(Instant now, ClosingRules.State state) {
+    if (isClusterLoopStuck) {
+      return;
+    }
     ObservedAccounts seen = observe();
     ObservedCredentials root = ofRoot(now);
     Map<BuiltInUser, ObservedCredentials> builtIn =
@@ -763,7 +859,7 @@ public final class FakeUsers {
     closedSince = since;
     Duration waited = Duration.between(since, now).abs();
     settled &= decided || waited.compareTo(AuthRules.MAX_WAIT_FOR_USERS) >= 0;
-    boolean isOpen = Agreement.isOpen(seen.store(), awaited());
+    boolean isOpen = ClosingRules.isOpen(seen, awaited());
     isOverdue = !isOpen && !hasSurvivor && waited.compareTo(AuthRules.MAX_WAIT_AFTER_OUTAGE) >= 0;
     settled &= isOpen;
     AccountStep step =
@@ -779,14 +875,20 @@ public final class FakeUsers {
                 awaited(),
                 bugs.contains(Bug.USERS_ARE_NOT_AWAITED)
                     ? declared
-                    : agreement.compared(List.copyOf(cache.values())),
-                state == Agreement.State.SERVING));
-    agreement.found(
-        step,
-        orphans,
-        new Agreement.Declaration(
-            settings.spec().auth(), declared, builtIn.isEmpty() ? null : password(root)));
-    perform(step, settings.naming().namespace() + "/root", root);
+                    : comparison.compared(List.copyOf(cache.values())),
+                state == ClosingRules.State.SERVING));
+    Declaration declaration = declaration(now);
+    boolean areCompared =
+        comparison.isComplete(Declaration.users(settings, List.copyOf(cache.values())));
+    var observed =
+        observe(
+            state,
+            orphans.isEmpty() ? declaration : declaration.besideOrphans(),
+            ClosingRules.Progress.of(step, isOpen, areCompared));
+    RestoredUserRules.next(record, seen, false, now)
+        .or(() -> ClosingRules.next(record, observed))
+        .ifPresentOrElse(
+            this::perform, () -> perform(step, settings.naming().namespace() + "/root", root));
     isOverdue = false;
   }
 
@@ -815,9 +917,15 @@ public final class FakeUsers {
     AccountStep step =
         new UserRules(observe(), user).next(List.copyOf(cache.values()), credentials, now);
     if (step instanceof AccountStep.Report report) {
-      agreement.comparison().finish(user, report, password(credentials));
+      comparison.finish(user, report, version(user));
     } else {
-      agreement.comparison().invalidate(user);
+      comparison.invalidate(user);
+    }
+    if (step instanceof AccountStep.Update
+        && ClosingRules.holdsBack(record, observe().store(), user)
+        && !bugs.contains(Bug.NEW_USER_IS_NOT_HELD_BACK)) {
+      settled = false;
+      return;
     }
     perform(step, key(user), credentials);
     if (step instanceof AccountStep.Report report && report.verified()) {
@@ -841,10 +949,7 @@ public final class FakeUsers {
         Optional.ofNullable(secrets.get(key))
             .filter(each -> each.username().equals(username))
             .orElse(null);
-    String password =
-        from == null
-            ? null
-            : given.get(key.substring(0, key.indexOf('/') + 1) + from.name() + "/" + from.key());
+    String password = givenPassword(key, from);
     Finding fault =
         from != null && password == null
             ? new Finding(Reason.INVALID_SECRET, "it does not exist")
@@ -942,7 +1047,7 @@ public final class FakeUsers {
   }
 
   void crash() {
-    agreement = new Agreement(this::newId);
+    comparison = new Comparison();
     verified.clear();
     generated.clear();
     closedSince = null;
@@ -954,8 +1059,8 @@ public final class FakeUsers {
   private void call(Message request) {
     switch (request) {
       case AuthUserAddRequest add -> {
-        assertThat(users.put(add.getName(), ListedUser.newBuilder().setName(add.getName()).build()))
-            .isNull();
+        var added = ListedUser.newBuilder().setName(add.getName()).setPasswordRevision(++serial);
+        assertThat(users.put(add.getName(), added.build())).isNull();
         passwords.put(add.getName(), add.getPassword());
       }
       case AuthUserChangePasswordRequest set ->
@@ -1175,11 +1280,13 @@ public final class FakeUsers {
 
   /// A warning excuses no user whose adoption the operator knew of when it opened the store.
   private boolean isNamed(String name) {
+    if (AccountWarnings.of(observe(), Set.of(BuiltInUser.ROOT), record).stream()
+        .anyMatch(warning -> (warning.message() + ",").contains(" " + name + ","))) {
+      named.add(name);
+    }
     return !bugs.contains(Bug.UNDECLARED_USERS_ARE_NOT_NAMED)
         && !adoptingAtOpening.contains(family(name))
-        && AuthRules.undeclared(observe().store(), Set.of(BuiltInUser.ROOT), true)
-            .filter(warning -> (warning.message() + ",").contains(" " + name + ","))
-            .isPresent();
+        && named.contains(name);
   }
 
   /// Corrects the spec and lets the operator finish: the store must be as declared. Then it deletes

@@ -387,6 +387,7 @@ final class PlanScript {
             Map.of(),
             number(cluster, "lastRevision", 0)),
         hibernation(),
+        null,
         null);
   }
 

@@ -430,7 +430,8 @@ final class PlannerSimulationTest {
             l.origin(),
             l.lastSeen(),
             l.hibernation(),
-            l.access());
+            l.access(),
+            l.accounts());
     var noIds = new ArrayList<ObservedMember>();
     for (ObservedMember m : o.members()) {
       noIds.add(
@@ -512,7 +513,8 @@ final class PlannerSimulationTest {
             l.origin(),
             l.lastSeen(),
             l.hibernation(),
-            l.access());
+            l.access(),
+            l.accounts());
     return sound(desired, with(o, o.members(), low, o.membership()));
   }
 

@@ -105,6 +105,7 @@ final class UserSimulationTest {
     if (bug != null) {
       users.plant(bug);
     }
+    users.expectClosed();
     for (int outages = 0; outages < 8; outages++) {
       disturb(sim, users, random);
       if (random.nextBoolean()) {
@@ -134,6 +135,34 @@ final class UserSimulationTest {
         restartUnchanged(sim, users, random);
       }
     }
+    users.checkEnd();
+  }
+
+  @Test
+  void userThatComesAndGoes_whileTheRecordStandsStill_isRevokedToo() {
+    runUserThatComesAndGoes(null);
+
+    assertThatThrownBy(() -> runUserThatComesAndGoes(FakeUsers.Bug.NEW_USER_IS_NOT_HELD_BACK))
+        .hasMessageContaining("revoked during an outage");
+  }
+
+  private static void runUserThatComesAndGoes(FakeUsers.@Nullable Bug bug) {
+    var sim = new ClusterSimulation(1, false);
+    var users = new FakeUsers(sim);
+    if (bug != null) {
+      users.plant(bug);
+    }
+    users.putSecret("default", "app", "password", "given");
+    step(sim, users, 20);
+    users.isClusterLoopStuck = true;
+    users.edit("default/app", new SplittableRandom(1));
+    step(sim, users, 20);
+    users.crash();
+    users.isClusterLoopStuck = false;
+    users.stopMembers();
+    users.delete("default/app");
+    step(sim, users, 5);
+    users.startMembers();
     users.checkEnd();
   }
 
@@ -199,6 +228,9 @@ final class UserSimulationTest {
     users.calmDown();
     step(sim, users, 60);
     users.stopMembers();
+    if (random.nextBoolean()) {
+      users.crash();
+    }
     step(sim, users, random.nextInt(3));
     users.startMembers();
     assertThat(users.servesClients()).as("clients are served without the operator").isTrue();

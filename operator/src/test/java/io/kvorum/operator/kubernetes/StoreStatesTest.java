@@ -20,6 +20,7 @@ import io.kvorum.operator.CrudServer;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.backup.ArchiveCoverage;
 import io.kvorum.operator.backup.ScheduleState;
+import io.kvorum.operator.model.AccountsRecord;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.ClusterRecord.Replacement.Cause;
 import io.kvorum.operator.model.DataOrigin;
@@ -103,9 +104,9 @@ final class StoreStatesTest {
                 Map.of("demo-1", TlsSpec.ClientAuth.REQUIRED),
                 8),
             new ClusterRecord.Hibernation(TIME, 8L, true),
-            ClusterSettings.of(Demo.stating("auth: {}"), PodPolicy.DEFAULT)
-                .access()
-                .firstRecord()));
+            ClusterSettings.of(Demo.stating("auth: {}"), PodPolicy.DEFAULT).access().firstRecord(),
+            new AccountsRecord(
+                "hash", "id", new AccountsRecord.RestoredUsers("c1", TIME, List.of("user")))));
   }
 
   @Test

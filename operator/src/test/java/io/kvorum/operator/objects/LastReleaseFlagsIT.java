@@ -47,7 +47,10 @@ final class LastReleaseFlagsIT {
     List<String> given =
         SPECS.stream()
             .map(spec -> Demo.settings("version: %s, %s".formatted(last.version(), spec)))
-            .flatMap(settings -> steps().stream().map(step -> PodTemplate.pod(settings, step)))
+            .flatMap(settings ->
+                steps().stream()
+                    .map(step ->
+                        MemberArguments.awaitingAuth(settings, PodTemplate.pod(settings, step))))
             .flatMap(pod -> containers(pod.getSpec()))
             .flatMap(LastReleaseFlagsIT::settings)
             .distinct()

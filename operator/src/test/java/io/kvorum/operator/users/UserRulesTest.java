@@ -16,6 +16,8 @@ import io.kvorum.node.proto.tenancy.AccountsResponse;
 import io.kvorum.node.proto.tenancy.ListedRole;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.model.BuiltInUser;
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.Step;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.testkit.Seeds;
@@ -270,23 +272,35 @@ final class UserRulesTest {
         .containsExactly("name: \"app\"", "name: \"app~12\"", "role: \"kvorum:user:app\"");
   }
 
+  /// The record after the operator has first seen the store, as restored data.
+  private ClusterRecord restored() {
+    StoredAccounts stored = StoredAccounts.of(store.clone().setDecided(false).build());
+    var seen = ObservedAccounts.of(Demo.settings(""), stored, false);
+    Step step =
+        RestoredUserRules.next(ClusterRecord.NONE.formed("c"), seen, false, Instant.EPOCH)
+            .orElseThrow();
+    return ((Step.UpdateClusterState) step).clusterRecord();
+  }
+
   @ParameterizedTest(name = "restored: {0}")
   @ValueSource(booleans = {false, true})
   void rootOfAnEarlierCluster_withoutSpecAuth_asksOnlyForThat(boolean isRestored) {
     addManaged("root");
+    store.addUsersBuilder().setName("root");
     StoredAccounts stored = StoredAccounts.of(store.setEnabled(true).build());
+    ClusterRecord record = isRestored ? restored() : ClusterRecord.NONE;
 
     assertThat(
-            AuthRules.warnings(
-                ObservedAccounts.of(Demo.settings(""), stored, false), Set.of(), isRestored))
+            AccountWarnings.of(
+                ObservedAccounts.of(Demo.settings(""), stored, false), Set.of(), record))
         .singleElement()
         .asString()
         .contains("add auth: {enabled: true} to the spec", "Secret demo-root");
     assertThat(
-            AuthRules.warnings(
+            AccountWarnings.of(
                 ObservedAccounts.of(Demo.settings("auth: {}"), stored, false),
                 Set.of(BuiltInUser.ROOT),
-                isRestored))
+                record))
         .isEmpty();
   }
 
@@ -298,7 +312,7 @@ final class UserRulesTest {
       StoredAccounts stored = StoredAccounts.of(store.setEnabled(true).build());
 
       assertThat(AccountRules.permissions(stored, Grant.builtIn(name))).isEmpty();
-      assertThat(AuthRules.undeclared(stored, Set.of(), true).orElseThrow().message())
+      assertThat(AccountWarnings.of(seen("auth: {}"), Set.of(), restored()).getFirst().message())
           .contains(name + "~1");
     }
   }
@@ -533,13 +547,13 @@ final class UserRulesTest {
     assertThat(requests(AuthRules.next(seen(listed.formatted("b")), Map.of(), NO_USERS)))
         .startsWith("role: \"kvorum:tenant:old:b\"\nowner: \"StoreCluster\"");
     role("kvorum:tenant:old:b").setOwner(Grant.CLUSTER);
-    assertThat(AuthRules.undeclared(seen("").store(), Set.of(), false)).isEmpty();
+    assertThat(AccountWarnings.of(seen(""), Set.of(), ClusterRecord.NONE)).isEmpty();
 
     assertThat(seen(listed.formatted("bb")).tenants().fault()).asString().contains("adopt");
     var release = AccountRules.setOwner("kvorum:tenant:old:b", "");
     assertThat(((AccountStep.Update) sweep(true)).changes()).containsExactly(release);
     role("kvorum:tenant:old:b").clearOwner();
-    assertThat(AuthRules.undeclared(seen("").store(), Set.of(), false).orElseThrow().message())
+    assertThat(AccountWarnings.of(seen(""), Set.of(), ClusterRecord.NONE).getFirst().message())
         .endsWith("these 1: old/app");
   }
 

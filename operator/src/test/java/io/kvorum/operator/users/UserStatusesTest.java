@@ -49,6 +49,7 @@ import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.cluster.status.StepResult;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.members.PodMapper;
+import io.kvorum.operator.model.AccountsRecord;
 import io.kvorum.operator.model.CertificateState;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.Decision;
@@ -67,6 +68,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -97,8 +99,10 @@ final class UserStatusesTest {
   private final Map<String, String> passwords = new ConcurrentHashMap<>();
   private volatile boolean decided = true;
   private final Map<String, String> owners = new ConcurrentHashMap<>();
-  private boolean isRestored;
+  private ClusterRecord record = ClusterRecord.NONE;
+  private final List<Step> steps = new ArrayList<>();
   private boolean hasOpenMember;
+  private boolean rejectsSteps;
   private ClusterAccounts cluster;
   private Server member;
   private UserReconciler reconciler;
@@ -111,6 +115,7 @@ final class UserStatusesTest {
             .addService(new FakeAuth())
             .build()
             .start();
+    otherRoles.add(ROLE);
     reconciler = new UserReconciler(client);
     cluster =
         reconciler.attach(
@@ -199,8 +204,8 @@ final class UserStatusesTest {
     pass();
 
     cluster.publish(
-        new ClusterAccounts.Cluster(
-            Demo.settings(""), "c2", null, true, true, false, "", Set.of(), false));
+        new ClusterAccounts.Cluster(Demo.settings(""), "c2", null, true, true, "", Set.of(), false),
+        ClusterRecord.NONE);
     StoreUserStatus status = pass();
 
     assertThat(ConditionList.holds(status.conditions(), ConditionType.READY)).isFalse();
@@ -212,16 +217,16 @@ final class UserStatusesTest {
   void operatorsPassword_isStillTried_afterItsSecretWasReplaced() {
     var settings = Demo.settings("auth: {}, tls: {peer: {source: None}}");
     cluster.publish(
-        new ClusterAccounts.Cluster(
-            settings, null, null, false, false, false, "first", Set.of(), false));
-    var _ = cluster.sync(List.of(), List.of());
+        new ClusterAccounts.Cluster(settings, null, null, false, false, "first", Set.of(), false),
+        ClusterRecord.NONE);
+    var _ = cluster.sync(List.of(), List.of(), this::perform);
     AuthenticateRequest first = cluster.logins(settings).getFirst();
 
     client.secrets().inNamespace("default").withName("demo-operator").delete();
     cluster.publish(
-        new ClusterAccounts.Cluster(
-            settings, null, null, false, false, false, "second", Set.of(), false));
-    var _ = cluster.sync(List.of(), List.of());
+        new ClusterAccounts.Cluster(settings, null, null, false, false, "second", Set.of(), false),
+        ClusterRecord.NONE);
+    var _ = cluster.sync(List.of(), List.of(), this::perform);
 
     assertThat(cluster.logins(settings)).hasSize(2).doesNotHaveDuplicates().endsWith(first);
   }
@@ -371,7 +376,7 @@ final class UserStatusesTest {
     assertThat(settings.hasAdminPort()).isTrue();
     // On this clock no time slice ends.
     attach(InstantSource.fixed(Instant.now()));
-    var _ = cluster.sync(List.of(app().get()), List.of());
+    sync();
     assertThat(cluster.finding(settings)).isNull();
 
     restore(Map.of("app", "first"));
@@ -379,7 +384,7 @@ final class UserStatusesTest {
     assertThat(cluster.finding(settings)).isEqualTo(AuthRules.CONFIGURING);
     assertThat(cluster.finding(Demo.settings("paused: true"))).isNull();
     decided = true;
-    var _ = cluster.sync(List.of(app().get()), List.of());
+    sync();
     cluster.close();
     assertThat(cluster.finding(settings)).isNull();
   }
@@ -391,7 +396,7 @@ final class UserStatusesTest {
     Pod pod = client.resource(Demo.pod(settings)).create();
     pass();
     sync(leader, pod);
-    assertThat(cluster.awaitedByNewPod(List.of(app().get()), false)).isEmpty();
+    assertThat(cluster.awaitedByNewPod(List.of(app().get()), List.of(), false)).isEmpty();
     sync(null, pod);
     pass();
     sync(null, pod);
@@ -401,7 +406,8 @@ final class UserStatusesTest {
     pass();
     sync(null, pod);
 
-    assertThat(cluster.awaitedByNewPod(List.of(app().get()), false)).contains(awaitedBy(pod));
+    assertThat(awaitedBy(pod)).isNotEmpty();
+    assertThat(steps).last().isInstanceOf(Step.CloseMember.class);
     sync(leader, pod);
     assertThat(owners).doesNotContainKey(ManagedUsers.AGREED_ROLE);
     assertThat(cluster.finding(settings)).isEqualTo(AuthRules.CONFIGURING);
@@ -410,6 +416,26 @@ final class UserStatusesTest {
     assertThat(passwords).containsEntry("app", "second");
     assertThat(owners).containsEntry(ManagedUsers.AGREED_ROLE, awaitedBy(pod));
     assertThat(cluster.finding(settings)).isNull();
+  }
+
+  @Test
+  void newOperator_closesNoMemberOfAnUnchangedStore_andReportsARejection() {
+    Pod pod = client.resource(Demo.pod(Demo.settings(""))).create();
+    pass();
+    sync(new MemberEndpoint("127.0.0.1", member.getPort(), "demo-1", null), pod);
+    assertThat(AccountsRecord.of(record).agreed()).isNotNull();
+
+    attach(InstantSource.fixed(Instant.now()));
+    sync(null, pod);
+    assertThat(awaitedBy(pod)).isEmpty();
+
+    setPassword("second");
+    attach(InstantSource.fixed(Instant.now()));
+    rejectsSteps = true;
+    sync(null, pod);
+    assertThat(cluster.finding(Demo.settings("")))
+        .asString()
+        .contains("CloseMember for demo-", "webhook");
   }
 
   @Test
@@ -454,10 +480,10 @@ final class UserStatusesTest {
     sync(new MemberEndpoint("127.0.0.1", member.getPort(), "demo-1", null), pod);
     sync(null, pod);
 
-    assertThat(cluster.awaitedByNewPod(List.of(app().get()), true)).isEmpty();
+    assertThat(cluster.awaitedByNewPod(List.of(app().get()), List.of(), true)).isEmpty();
     setPassword("second");
     pass();
-    assertThat(cluster.awaitedByNewPod(List.of(app().get()), true)).isPresent();
+    assertThat(cluster.awaitedByNewPod(List.of(app().get()), List.of(), true)).isPresent();
   }
 
   private static Pod podAwaiting(String id) {
@@ -473,9 +499,10 @@ final class UserStatusesTest {
 
     cluster.publish(
         new ClusterAccounts.Cluster(
-            Demo.settings(""), "c1", leader, false, true, false, "", Set.of("old"), true));
+            Demo.settings(""), "c1", leader, false, true, "", Set.of("old"), true),
+        record);
 
-    assertThat(cluster.awaitedByNewPod(List.of(app().get()), false)).isEmpty();
+    assertThat(cluster.awaitedByNewPod(List.of(app().get()), List.of(), false)).isEmpty();
   }
 
   private String awaitedBy(Pod pod) {
@@ -493,12 +520,13 @@ final class UserStatusesTest {
             leader,
             false,
             true,
-            false,
             UUID.randomUUID().toString(),
             awaited.isEmpty() ? Set.of() : Set.of(awaited),
-            hasOpenMember || owners.getOrDefault(ManagedUsers.AGREED_ROLE, "").contains(awaited)));
-    for (int slices = 0; slices < 3; slices++) {
-      var _ = cluster.sync(List.of(app().get()), List.of(client.resource(pod).get()));
+            hasOpenMember || owners.getOrDefault(ManagedUsers.AGREED_ROLE, "").contains(awaited)),
+        record);
+    for (int slices = 0; slices < 5; slices++) {
+      var pods = ClosingObserver.pods(Demo.settings(""), List.of(client.resource(pod).get()));
+      var _ = cluster.sync(List.of(app().get()), pods, this::perform);
     }
   }
 
@@ -509,7 +537,7 @@ final class UserStatusesTest {
     member.shutdownNow();
     now.set(Instant.now().plus(Duration.ofMinutes(1)));
 
-    var _ = cluster.sync(List.of(), List.of());
+    var _ = cluster.sync(List.of(), List.of(), this::perform);
     cluster.close();
 
     assertThat(cluster.finding(Demo.settings("")))
@@ -523,7 +551,10 @@ final class UserStatusesTest {
     owners.put(ROLE, "uid");
 
     assertThat(news()).noneMatch(each -> each.reason() == Reason.UNDECLARED_USERS);
-    isRestored = true;
+    decided = false;
+    assertThat(news()).noneMatch(each -> each.reason() == Reason.UNDECLARED_USERS);
+    decided = true;
+    passwords.put("later", "made by hand");
     assertThat(news()).anyMatch(each -> each.message().endsWith("these 1: old~2"));
     assertThat(news())
         .filteredOn(each -> each.reason() == Reason.UNDECLARED_AUTH)
@@ -534,7 +565,7 @@ final class UserStatusesTest {
 
   private List<Finding> news() {
     attach(InstantSource.fixed(Instant.EPOCH));
-    var _ = cluster.sync(List.of(app().get()), List.of());
+    sync();
     cluster.close();
     var observed =
         Demo.observed(
@@ -641,9 +672,44 @@ final class UserStatusesTest {
 
   private void publish(String id) {
     var leader = new MemberEndpoint("127.0.0.1", member.getPort(), "demo-1", null);
+    record = record.formed(id);
     cluster.publish(
         new ClusterAccounts.Cluster(
-            Demo.settings(""), id, leader, false, true, isRestored, "", Set.of(), false));
+            Demo.settings(""), id, leader, false, true, "", Set.of(), false),
+        record);
+  }
+
+  /// Passes of the cluster's loop without Pods, until it needs no step of the cluster.
+  private void sync() {
+    int before;
+    do {
+      before = steps.size();
+      var _ = cluster.sync(List.of(app().get()), List.of(), this::perform);
+    } while (steps.size() > before);
+  }
+
+  private StepOutcome perform(Step step) {
+    if (rejectsSteps) {
+      return new StepOutcome.Rejected("a webhook is down");
+    }
+    steps.add(step);
+    ClusterAccounts.Session session = cluster.session().orElseThrow();
+    switch (step) {
+      case Step.UpdateClusterState save -> {
+        record = save.clusterRecord();
+        cluster.publish(session.cluster(), record);
+      }
+      case Step.CloseMember close -> {
+        return ClosingSteps.close(client, "default", close, _ -> {});
+      }
+      case Step.OpenStore open -> {
+        try (var stores = new AdminClient(new SeenRevisions(), () -> {})) {
+          ClosingSteps.open(stores, session.leader(), open);
+        }
+      }
+      default -> throw new AssertionError(step);
+    }
+    return new StepOutcome.Applied();
   }
 
   private Resource<StoreUser> app() {
@@ -717,9 +783,8 @@ final class UserStatusesTest {
     @Override
     public void accounts(AccountsRequest request, StreamObserver<AccountsResponse> answer) {
       var accounts = AccountsResponse.newBuilder().setEnabled(true).setDecided(decided);
-      accounts.addRolesBuilder().setName(ROLE);
-      owners.forEach((role, owner) -> accounts.addRolesBuilder().setName(role).setOwner(owner));
       otherRoles.forEach(role -> accounts.addRolesBuilder().setName(role));
+      owners.forEach((role, owner) -> accounts.addRolesBuilder().setName(role).setOwner(owner));
       for (String name : passwords.keySet()) {
         List<String> roles =
             ManagedUsers.isReserved(name) ? List.of("root", Grant.USER_ROLE + name) : List.of(ROLE);
@@ -754,6 +819,7 @@ final class UserStatusesTest {
     public void roleDelete(
         AuthRoleDeleteRequest request, StreamObserver<AuthRoleDeleteResponse> answer) {
       otherRoles.remove(request.getRole());
+      owners.remove(request.getRole());
       reply(answer, AuthRoleDeleteResponse.getDefaultInstance());
     }
 

@@ -266,7 +266,10 @@ final class UsersIT {
         .contains("StoreCluster late");
     trial.applyCluster("late", "auth: {rootPasswordSecretRef: {name: chart}}");
     kubernetes.awaitObstacle("late", "Secret chart does not exist");
-    try (var anybody = client("late", Map.of("endpoints", "http://late-client:2379"))) {
+    // The Service has no endpoint while the members are closed.
+    try (var anybody =
+        new UserClient(
+            Map.of("endpoints", "http://late-client:2379"), podAddress("late-1") + ":2379")) {
       assertThat(anybody.put("/open", "value")).contains("until authentication is set up");
       checkAdminPort();
       applyPassword("chart", "roots");
@@ -467,6 +470,12 @@ final class UsersIT {
               UserClient.secret(team, "app-credentials")
                   .getOrDefault("tls.crt", "")
                   .startsWith("-----BEGIN CERTIFICATE"));
+      awaitAnswer("OK", () -> putOnce(secret, kubernetes.service("shared")));
+      kubernetes.patch(
+          "shared", "{\"auth\": {\"tenants\": [{\"namespace\": \"b\", \"prefix\": \"/app/k\"}]}}");
+      kubernetes.awaitCondition("shared", "Stalled", "the keys that are under /app/k already");
+      kubernetes.patch("shared", "{\"auth\": %s}".formatted(tenants.formatted("/app/")));
+      kubernetes.awaitCondition("shared", "Ready", "");
       awaitAnswer("OK", () -> putOnce(secret, kubernetes.service("shared")));
       kubernetes.kubectl("delete", "kvc", "shared");
       new BackupFixture(team).awaitReason("storeusers/app", "ClusterNotFound");
