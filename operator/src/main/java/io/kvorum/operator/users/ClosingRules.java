@@ -21,6 +21,8 @@ import java.util.stream.Collectors;
 /// have changed when it runs. An existing Pod gets one only while the store is down, and the hash
 /// of the [Declaration] is not the recorded one.
 ///
+/// Members on adopted volumes also stay closed while the backups may have newer data.
+///
 /// A store is closed only as a whole. While one member admits clients, closing another keeps nobody
 /// out. So a Pod that joins it gets no ID, and the others are opened at once.
 public final class ClosingRules {
@@ -135,7 +137,7 @@ public final class ClosingRules {
     if (accounts.agreed() != null && !isAgreed(accounts, seen.declared())) {
       return save(record, accounts.agreeing(null, id), "the declared users have changed");
     }
-    return seen.progress() == Progress.MAY_OPEN
+    return seen.progress() == Progress.MAY_OPEN && !mayBeOutdated(record, seen)
         ? Optional.of(
             new Step.OpenStore(
                 List.copyOf(awaited), "the members that wait for the users may admit clients"))
@@ -166,9 +168,13 @@ public final class ClosingRules {
               case SERVING -> false;
             };
     // The new ID closes it even if the record is outdated, and the recorded one saves a step.
-    return waits
+    return waits || mayBeOutdated(record, seen)
         ? Optional.of(seen.newId() + (seen.state() == State.DOWN ? unused(accounts) : ""))
         : Optional.empty();
+  }
+
+  private static boolean mayBeOutdated(ClusterRecord record, Observed seen) {
+    return record.origin().keepsClientsOut() && seen.state() != State.SERVING;
   }
 
   private static String unused(AccountsRecord accounts) {

@@ -54,6 +54,7 @@ import io.kvorum.operator.model.CertificateState;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.Decision;
 import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.SourceRecord;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
 import io.kvorum.operator.objects.Labels;
@@ -456,6 +457,32 @@ final class UserStatusesTest {
       sync(leader, pod);
     }
     assertThat(passwords).as("after a whole wait for its loop").doesNotContainKey("app");
+    assertThat(owners).containsEntry(ManagedUsers.AGREED_ROLE, "id");
+  }
+
+  /// A client that lists the members passes by the Service.
+  @Test
+  void membersOnVolumesThatMayBeOutdated_stayClosed_untilThatIsDecided() {
+    var leader = new MemberEndpoint("127.0.0.1", member.getPort(), "demo-1", null);
+    Pod pod = client.resource(podAwaiting("id")).create();
+    record =
+        record.withSource(SourceRecord.of("", SourceRecord.Verdict.OUTDATED, "", Instant.EPOCH));
+    sync(leader, pod);
+    pass();
+    sync(leader, pod);
+    assertThat(owners).doesNotContainKey(ManagedUsers.AGREED_ROLE);
+
+    var withoutUsers =
+        new ClosingRules.Observed(
+            ClosingRules.State.DOWN,
+            List.of(),
+            new Declaration(null, false, false, ""),
+            ClosingRules.Progress.PENDING,
+            "new");
+    assertThat(ClosingRules.ofNewPod(record, withoutUsers, false)).contains("new");
+
+    record = record.withSource(SourceRecord.of("", SourceRecord.Verdict.UNUSED, "", Instant.EPOCH));
+    sync(leader, pod);
     assertThat(owners).containsEntry(ManagedUsers.AGREED_ROLE, "id");
   }
 
