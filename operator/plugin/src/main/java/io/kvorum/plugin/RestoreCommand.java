@@ -23,7 +23,6 @@ import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.temporal.ChronoUnit;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -179,8 +178,9 @@ final class RestoreCommand extends OperationCommand {
     }
     // The operator takes the same one.
     StoreBackupSchedule schedule =
-        api.schedules(cluster).stream()
-            .min(Comparator.comparing(PluginClient::name))
+        VolumeJobs.schedules(api.client(), ClusterSettings.of(cluster, PodPolicy.DEFAULT).naming())
+            .stream()
+            .findFirst()
             .orElseThrow(() ->
                 new PluginException(
                     "StoreCluster %s has no StoreBackupSchedule; name a StoreBackup with --backup"

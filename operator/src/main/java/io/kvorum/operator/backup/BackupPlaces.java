@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -19,11 +18,13 @@ import org.jspecify.annotations.Nullable;
 /// The destinations that hold backups of one cluster, and do not know of a newer one. The record
 /// belongs to the cluster, so it outlasts a schedule. It is pure.
 ///
-/// A place is *left* once no schedule of the cluster names it. It is told so after the next backup
-/// elsewhere, because until then its own data is the newest.
-public record BackupPlaces(List<Place> places) {
+/// A place is *left* once no schedule of the cluster saves there. It is told so after the next
+/// backup elsewhere, because until then its own data is the newest.
+///
+/// @param hasOrigin whether the place that the cluster was restored from has been added
+public record BackupPlaces(List<Place> places, boolean hasOrigin) {
 
-  public static final BackupPlaces NONE = new BackupPlaces(List.of());
+  public static final BackupPlaces NONE = new BackupPlaces(List.of(), false);
 
   private static final Duration RETRY = Duration.ofMinutes(15);
 
@@ -33,7 +34,7 @@ public record BackupPlaces(List<Place> places) {
   /// A destination, and the means to reach it.
   ///
   /// @param startRevision up to it no client has written, so the cluster continues nothing
-  /// @param leftAt since when no schedule names it
+  /// @param leftAt since when no schedule saves there
   public record Place(
       BackupDestination destination,
       @Nullable JobSpec job,
@@ -80,42 +81,49 @@ public record BackupPlaces(List<Place> places) {
   /// Adds a place, or replaces the one with its location.
   public BackupPlaces with(Place place) {
     return new BackupPlaces(
-        places.stream().anyMatch(each -> each.location().equals(place.location()))
+        has(place)
             ? places.stream()
                 .map(each -> each.location().equals(place.location()) ? place : each)
                 .toList()
-            : Stream.concat(places.stream(), Stream.of(place)).toList());
+            : Stream.concat(places.stream(), Stream.of(place)).toList(),
+        hasOrigin);
+  }
+
+  private boolean has(Place place) {
+    return places.stream().anyMatch(each -> each.location().equals(place.location()));
   }
 
   public BackupPlaces without(Place place) {
     return new BackupPlaces(
-        places.stream().filter(each -> !each.location().equals(place.location())).toList());
+        places.stream().filter(each -> !each.location().equals(place.location())).toList(),
+        hasOrigin);
   }
 
   /// Notes which places are left.
   ///
-  /// @param inUse the locations of all schedules of the cluster
+  /// @param inUse the locations of the cluster's schedules that are not paused
   public BackupPlaces seen(Set<String> inUse, Instant now) {
     return new BackupPlaces(
-        places.stream().map(each -> each.seen(inUse.contains(each.location()), now)).toList());
+        places.stream().map(each -> each.seen(inUse.contains(each.location()), now)).toList(),
+        hasOrigin);
   }
 
-  /// The places of a cluster before its first backup: the one that it was restored from, if any.
-  public static BackupPlaces ofOrigin(
+  /// Adds the place that the cluster was restored from, once. A cluster that began empty may be
+  /// restored after its first backup.
+  public BackupPlaces withOrigin(
       BootstrapSpec.@Nullable Restore restore, @Nullable RestoredData restored) {
-    if (restore == null || restore.destination() == null || restored == null) {
-      return NONE;
+    if (hasOrigin || restore == null || restore.destination() == null || restored == null) {
+      return this;
     }
     // A restore from an archive reports TIMELINE/SEQUENCE/REVISION/START-REVISION.
-    return new BackupPlaces(
-        Objects.requireNonNullElse(restored.ancestors(), List.<String>of()).stream()
-            .filter(each -> each.matches("[^/]+(/\\d{1,18}){3}"))
-            .map(each -> Long.parseLong(each.substring(each.lastIndexOf('/') + 1)))
-            .min(Comparator.naturalOrder())
-            .map(start ->
-                new Place(restore.destination(), restore.job(), start, Instant.EPOCH, null))
-            .stream()
-            .toList());
+    return restored
+        .lineage()
+        .filter(each -> each.matches("[^/]+(/\\d{1,18}){3}"))
+        .map(each -> Long.parseLong(each.substring(each.lastIndexOf('/') + 1)))
+        .min(Comparator.naturalOrder())
+        .map(start -> new Place(restore.destination(), restore.job(), start, Instant.EPOCH, null))
+        .map(origin -> new BackupPlaces(has(origin) ? places : with(origin).places, true))
+        .orElse(this);
   }
 
   /// The places that a schedule tells now that the backups continue in its own destination.

@@ -83,15 +83,16 @@ final class FormerPlaces {
 
   /// Returns whether a Job is under way.
   ///
-  /// @param inUse the locations of all schedules of the cluster
+  /// @param inUse the locations of the cluster's schedules that are not paused
   boolean advance(ScheduleSettings own, ScheduleState memory, Set<String> inUse, Instant now) {
     boolean hasBackup = memory.coverage().isAt(own.location());
-    if (!cluster.exists() || (recorded.isEmpty() && !hasBackup)) {
+    if (!cluster.exists() || own.spec().paused() || (recorded.isEmpty() && !hasBackup)) {
       return false;
     }
     BackupPlaces before =
-        recorded.orElseGet(
-            () -> BackupPlaces.ofOrigin(settings.restore(), cluster.source().restoredFrom()));
+        recorded
+            .orElse(BackupPlaces.NONE)
+            .withOrigin(settings.restore(), cluster.source().restoredFrom());
     BackupPlaces places =
         (hasBackup
                 ? before.with(new BackupPlaces.Place(own.spec().destination(), own.spec().job()))

@@ -187,6 +187,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
     }
     Set<String> inUse =
         ofCluster.stream()
+            .filter(each -> !Boolean.TRUE.equals(each.getSpec().paused()))
             .map(each -> CtlJob.location(each.getSpec().destination()))
             .collect(Collectors.toSet());
     boolean awaitsJob = places.advance(settings, decision.memory(), inUse, observed.now());

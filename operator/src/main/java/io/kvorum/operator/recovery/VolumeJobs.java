@@ -350,11 +350,14 @@ public final class VolumeJobs {
     job.flag("mark-compacted", revisions > 0 ? true : null);
   }
 
-  /// The cluster's schedules, by name.
+  /// The cluster's schedules, by name. The paused ones are last, because their backups are older.
   public static List<StoreBackupSchedule> schedules(KubernetesClient client, Naming naming) {
     return Pages.list(client.resources(StoreBackupSchedule.class).inNamespace(naming.namespace()))
         .filter(each -> new ObjectRef(naming.cluster()).equals(each.getSpec().clusterRef()))
-        .sorted(Comparator.comparing(each -> each.getMetadata().getName()))
+        .sorted(
+            Comparator.comparing(
+                    (StoreBackupSchedule each) -> Boolean.TRUE.equals(each.getSpec().paused()))
+                .thenComparing(each -> each.getMetadata().getName()))
         .toList();
   }
 }

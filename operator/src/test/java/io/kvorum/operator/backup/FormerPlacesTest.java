@@ -8,6 +8,8 @@ import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreState;
+import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.recovery.VolumeJobs;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -108,6 +110,41 @@ final class FormerPlacesTest {
 
     assertThat(world.arguments())
         .contains("s3://safe/old", "--continued-at=s3://safe/new", "--ancestors=a-1/3/5/6");
+  }
+
+  @Test
+  void placeThatALateRestoreCameFrom_isToldToo() {
+    delete(schedule);
+    world.client.resources(StoreState.class).delete();
+    world.client.resources(StoreCluster.class).delete();
+    StoreCluster cluster =
+        world.cluster("bootstrap: {restore: {destination: {s3: {bucket: safe, prefix: old}}}}");
+    schedule = schedule("other", "new");
+    finishBackup();
+    assertNothingIsLeftToDo();
+
+    world.add(cluster, "/status/restoredFrom", "{\"revision\": 5, \"ancestors\": [\"a-1/3/5/6\"]}");
+    world.reconcile();
+
+    assertThat(world.arguments()).contains("s3://safe/old", "--continued-at=s3://safe/new");
+    world.end(0, "{}");
+    assertNothingIsLeftToDo();
+  }
+
+  @Test
+  void placeOfAPausedSchedule_isTold_onlyOnceAnotherHasANewerBackup() {
+    world.add(schedule, "/spec/paused", "true");
+    assertNothingIsLeftToDo();
+    schedule("other", "new");
+    finishBackup();
+
+    assertThat(world.arguments()).contains("s3://safe/old", "--continued-at=s3://safe/new");
+    assertThat(VolumeJobs.schedules(world.client, new Naming("demo", "test")))
+        .as("a restore in place takes the first")
+        .map(each -> each.getMetadata().getName())
+        .containsExactly("other", "nightly");
+    world.end(0, "{}");
+    assertNothingIsLeftToDo();
   }
 
   @Test

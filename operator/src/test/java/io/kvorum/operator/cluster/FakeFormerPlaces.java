@@ -32,14 +32,19 @@ final class FakeFormerPlaces {
     seen = schedule;
     var own = new Place(ClusterFile.destination(prefix), null);
     if (schedule.coverage().isAt(own.location())) {
-      places = Objects.requireNonNullElseGet(places, () -> origin(sim)).with(own);
+      places = Objects.requireNonNullElse(places, BackupPlaces.NONE).with(own);
     }
     if (places == null) {
       return;
     }
     Instant now = sim.now;
     FakeBucket.Cluster cluster = backups.cluster();
-    places = places.seen(Set.of(own.location()), now);
+    places =
+        places
+            .withOrigin(
+                StatusChecker.settings(sim).restore(),
+                sim.kubernetes.clusterRecord.origin().latestData().orElse(null))
+            .seen(Set.of(own.location()), now);
     for (Place former : places.due(schedule, now)) {
       var writer =
           new ArchiveWriter(
@@ -56,11 +61,5 @@ final class FakeFormerPlaces {
               prefixes.list(left), cluster.id, writer, FakeRestoreJobs.uri(prefix), now);
       places = places.without(former);
     }
-  }
-
-  private static BackupPlaces origin(ClusterSimulation sim) {
-    return BackupPlaces.ofOrigin(
-        StatusChecker.settings(sim).restore(),
-        sim.kubernetes.clusterRecord.origin().latestData().orElse(null));
   }
 }
