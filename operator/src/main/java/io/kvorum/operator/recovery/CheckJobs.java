@@ -25,7 +25,6 @@ final class CheckJobs {
         job.flag("name", check.volume());
         job.flag("expect-cluster-id", check.clusterId());
         job.flag("revision", check.revision());
-        job.flag("ignore-users", settings.runsEtcd() ? true : null);
         job.flag("work-dir", CtlJob.WORK_DIR);
         job.placeOnNodesOfMembers();
         yield job;

@@ -67,7 +67,7 @@ public final class LateRestoreRules {
         ? Stream.of(
             save(
                 s,
-                SourceRecord.of(source.id(), Verdict.EMPTY, "", s.observed().now()).withWrites(),
+                SourceRecord.of(source.id(), Verdict.EMPTY, "", known.at()).withWrites(),
                 "clients have written, so spec.bootstrap.restore restores nothing"))
         : Stream.empty();
   }
@@ -205,10 +205,13 @@ public final class LateRestoreRules {
     if (attempt.passed().size() >= needed) {
       return Optional.empty();
     }
+    // The last leader has applied every write. A follower of etcd may have one only in its log.
     List<String> unread =
         voters.stream()
             .filter(m -> DataSafety.hasData(m) && !attempt.passed().contains(m.name()))
-            .sorted(Comparator.comparing(m -> m.record().outage() != null))
+            .sorted(
+                Comparator.comparing((ObservedMember m) -> m.record().outage() != null)
+                    .thenComparing(m -> !m.name().equals(recovery.survivor())))
             .map(ObservedMember::name)
             .toList();
     return Optional.of(

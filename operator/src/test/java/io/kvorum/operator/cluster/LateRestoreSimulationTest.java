@@ -245,6 +245,32 @@ final class LateRestoreSimulationTest {
   }
 
   @Test
+  void backupsThatAreEnabledLater_doNotCallAnOldClusterEmpty() {
+    var story = new Story(3);
+    story.world.recoveries.revision = 1;
+    story.settle();
+    story.write(Event.KEY, true);
+    story.world.tick(Duration.ofDays(30));
+    story.world.restoreFrom("orders");
+    story.settle();
+    assertThat(story.note()).isEmpty();
+    assertThat(story.events.getLast().message()).contains("restores nothing");
+  }
+
+  /// A follower of upstream etcd may have the last write only in its log, which is not read.
+  @Test
+  void check_readsTheLastLeader() {
+    Story story = Story.installed(3, TYPO);
+    story.world.store.moveLeader(story.situation().listedMembers().getLast().entry().id());
+    story.world.restoreFrom("orders");
+    story.settle();
+    assertThat(story.steps)
+        .filteredOn(Step.CheckUnwritten.class::isInstance)
+        .map(step -> ((Step.CheckUnwritten) step).volume())
+        .contains("demo-3");
+  }
+
+  @Test
   void correction_toAnotherEmptyPlace_disturbsNothing() {
     Story story = Story.installed(3, TYPO);
     story.world.restoreFrom("empty-too");

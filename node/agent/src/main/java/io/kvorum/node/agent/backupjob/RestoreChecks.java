@@ -7,6 +7,7 @@ import io.kvorum.node.backup.catalog.ArchiveListing;
 import io.kvorum.node.backup.catalog.NewerBackups;
 import io.kvorum.node.backup.catalog.Timeline;
 import io.kvorum.node.backup.destination.Destination;
+import io.kvorum.node.backup.restore.MovedBackups;
 import io.kvorum.node.cli.command.Subcommand;
 import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.datadir.offline.ClientWrites;
@@ -44,7 +45,6 @@ final class RestoreChecks {
               ArchiveFlags.EXPECT_CLUSTER_ID,
               REVISION,
               FlagSpec.text("name", "", "what the result calls the member"),
-              FlagSpec.toggle("ignore-users", "users do not count, as etcd's have no owner"),
               ArchiveFlags.WORK_DIR)
           .withFlags(ArchiveFlags.COMMON)
           .withDetails(
@@ -62,12 +62,11 @@ final class RestoreChecks {
       throw ArchiveFlags.invalid("backup compare needs --cluster-id and --revision");
     }
     try (Destination destination = run.flags().open(run.uri())) {
+      var listing = new ArchiveListing(destination);
+      MovedBackups.requireCurrent(listing, clusterId);
       List<Timeline> newer =
           NewerBackups.than(
-              new ArchiveListing(destination).ancestry(),
-              clusterId,
-              revision,
-              run.flags().values().on("restored"));
+              listing.ancestry(), clusterId, revision, run.flags().values().on("restored"));
       if (!newer.isEmpty()) {
         throw new ArchiveException(
             Reason.OUT_OF_RANGE,
@@ -85,9 +84,7 @@ final class RestoreChecks {
     try (BackupFile file = BackupFile.open(copy)) {
       written =
           ClientWrites.find(
-              new BackupContents(BoltFile.open(file)),
-              run.flags().values().number("revision"),
-              !run.flags().values().on("ignore-users"));
+              new BackupContents(BoltFile.open(file)), run.flags().values().number("revision"));
     }
     if (written.isPresent()) {
       throw new ArchiveException(

@@ -28,6 +28,24 @@ public final class MovedBackups {
     return true;
   }
 
+  /// Fails if the backups that a store would be compared with go on elsewhere.
+  public static void requireCurrent(ArchiveListing listing, String clusterId) {
+    List<Timeline> own = listing.named(clusterId);
+    for (Timeline each : own.isEmpty() ? listing.ancestry().candidates() : own) {
+      Optional<String> address = continuation(listing, each);
+      if (address.isPresent()) {
+        throw new ArchiveException(
+            ArchiveException.Reason.BACKUPS_MOVED,
+            "the backups in %s continue in %s, so name that destination unless it has only a copy"
+                .formatted(listing.catalog(each).directory().uri(), address.get()));
+      }
+    }
+  }
+
+  private static Optional<String> continuation(ArchiveListing listing, Timeline own) {
+    return Continuation.of(listing.catalog(Succession.last(listing.ancestry(), own)));
+  }
+
   /// Fails if the backups go on elsewhere, unless the restore names its timeline, its backup, or a
   /// point that is here.
   ///
@@ -37,8 +55,7 @@ public final class MovedBackups {
   public static List<String> check(
       ArchiveListing listing, Catalog found, String wanted, RestorePoint point, String backupName) {
     Timeline own = found.timeline();
-    Optional<String> address =
-        Continuation.of(listing.catalog(Succession.last(listing.ancestry(), own)));
+    Optional<String> address = continuation(listing, own);
     if (address.isEmpty()) {
       return List.of();
     }

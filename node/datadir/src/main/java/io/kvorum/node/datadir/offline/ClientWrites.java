@@ -19,9 +19,7 @@ public final class ClientWrites {
   /// Names one thing that a client has written; empty if there is none.
   ///
   /// @param firstRevision the revision that the store began with
-  /// @param usersCount whether the users without an owner are a client's
-  public static Optional<String> find(
-      BackupContents store, long firstRevision, boolean usersCount) {
+  public static Optional<String> find(BackupContents store, long firstRevision) {
     var hasKeys = new AtomicBoolean();
     long skippedTo = store.forEachChange(_ -> hasKeys.set(true));
     if (hasKeys.get() || Math.max(skippedTo, store.compaction().scheduled()) > firstRevision) {
@@ -33,20 +31,17 @@ public final class ClientWrites {
     if (!store.leases().isEmpty()) {
       return Optional.of("a lease");
     }
-    return usersCount ? unmanagedUser(store.usersAndRoles()) : Optional.empty();
+    return unmanagedUser(store.usersAndRoles());
   }
 
   static Optional<String> unmanagedUser(Accounts.Copy accounts) {
-    Set<String> owned =
-        accounts.roles().stream()
-            .filter(role -> !role.owner().isEmpty())
-            .map(role -> role.name())
-            .collect(Collectors.toSet());
+    Set<String> roles =
+        accounts.roles().stream().map(role -> role.name()).collect(Collectors.toSet());
     List<String> names = accounts.users().stream().map(user -> user.name()).toList();
     // A restore's Job makes root with the other built-in users, before the operator can own them.
     boolean hasBuiltIn = names.stream().anyMatch(name -> name.startsWith(ManagedUsers.RESERVED));
     return names.stream()
-        .filter(name -> !owned.contains(ManagedUsers.ROLE + ManagedUsers.withoutRotation(name)))
+        .filter(name -> !roles.contains(ManagedUsers.ROLE + ManagedUsers.withoutRotation(name)))
         .filter(name -> !(hasBuiltIn && ManagedUsers.isReserved(name)))
         .findFirst()
         .map(name -> "the user " + name);

@@ -21,13 +21,13 @@ final class ClientWritesTest {
     assertThat(amongUsers("root")).contains("the user root");
   }
 
-  /// Only `app` has an owner.
+  /// Only `app` has the operator's role. In upstream etcd, that has no owner.
   private static Optional<String> amongUsers(String... names) {
     return ClientWrites.unmanagedUser(
         new Accounts.Copy(
             true,
             1,
             Stream.of(names).map(name -> new User(name, "", true, List.of(), 0)).toList(),
-            List.of(new AuthRole(ManagedUsers.ROLE + "app", List.of(), null, "uid"))));
+            List.of(new AuthRole(ManagedUsers.ROLE + "app", List.of(), null, ""))));
   }
 }
