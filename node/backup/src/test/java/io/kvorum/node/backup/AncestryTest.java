@@ -157,6 +157,18 @@ final class AncestryTest {
         .containsExactly("b");
   }
 
+  @Test
+  void volumesOfADrill_areComparedWithItsOwnBackups() {
+    Cluster drill = production.restored("d");
+    drill.purpose = ArchiveWriter.Purpose.DRILL;
+    drill.live(1);
+    Ancestry all = new ArchiveListing(fixture.destination).ancestry();
+    assertThat(NewerBackups.than(all, "d", drill.store.revision(), true)).isEmpty();
+    assertThat(NewerBackups.than(all, "d", drill.store.revision() - 1, true))
+        .map(Timeline::clusterId)
+        .containsExactly("d");
+  }
+
   /// The operator's worlds only model how a store proves its past. Here the real code does it.
   @Test
   void ordinaryEvents_neverFork_andTheNewestDataIsRestored() {

@@ -128,6 +128,22 @@ final class SuccessionTest {
     assertThat(restore("d-1", "").users()).contains("tester");
   }
 
+  /// The last release advised such a cluster to give up the real backups.
+  @Test
+  void usersNeverComeFromAStoreThatBeganEmpty() {
+    String end = listing().find("a").timeline().end();
+    var writer =
+        new ArchiveWriter(
+            "uid-e", "home", ArchiveWriter.Purpose.UNSTATED, List.of(), List.of(end), "e-1");
+    var labels = new BackupManifest.Labels("nightly", "");
+    fixture.run(
+        Run.FULL,
+        new BackupRequest(labels, writer, false, 1, 1_000, RetentionPolicy.KEEP_ALL),
+        new Cluster("e", "home").store);
+
+    assertThat(restoreFirst().users()).containsExactly("alice", "mallory");
+  }
+
   @Test
   void damagedNewestBackup_stopsARestore_onlyIfNoOtherHasItsUsers() {
     damage(production.writeAndSave(Run.DELTA));
@@ -169,6 +185,17 @@ final class SuccessionTest {
                 check("", new RestorePoint.AtTime(last.time()), "")))
         .allSatisfy(
             warnings -> assertThat(warnings).singleElement().asString().contains(ELSEWHERE));
+  }
+
+  @Test
+  void formerDestination_cannotVouchForVolumes() {
+    MovedBackups.requireCurrent(listing(), "a");
+    production.leaveFor(ELSEWHERE);
+
+    for (String ownOrRestored : List.of("a", "b")) {
+      assertThatThrownBy(() -> MovedBackups.requireCurrent(listing(), ownOrRestored))
+          .hasMessageContaining("continue in " + ELSEWHERE);
+    }
   }
 
   @Test

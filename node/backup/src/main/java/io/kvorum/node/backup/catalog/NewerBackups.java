@@ -15,7 +15,11 @@ public final class NewerBackups {
       Ancestry archive, String clusterId, long revision, boolean wasRestored) {
     List<Timeline> newest = archive.candidates();
     List<Timeline> own =
-        newest.stream().filter(each -> each.clusterId().equals(clusterId)).toList();
+        archive
+            .of(clusterId)
+            .saved()
+            .filter(each -> each.isDrill() || newest.contains(each))
+            .toList();
     if (!own.isEmpty()) {
       return own.stream().filter(each -> each.revision() > revision).toList();
     }

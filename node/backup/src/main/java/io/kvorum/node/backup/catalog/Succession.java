@@ -21,7 +21,10 @@ public final class Succession {
           .filter(other -> line.stream().noneMatch(each -> each.id().equals(other.id())))
           .forEachOrdered(line::add);
     }
-    List<Timeline> saved = line.stream().filter(each -> !each.backups().isEmpty()).toList();
+    List<Timeline> saved =
+        line.stream()
+            .filter(each -> !each.backups().isEmpty() && (all.isEmpty(own) || !all.isEmpty(each)))
+            .toList();
     // Two restores of one backup do not know each other, so only their times order them.
     return saved.stream()
         .max(
