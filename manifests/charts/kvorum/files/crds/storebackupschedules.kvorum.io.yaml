@@ -691,7 +691,8 @@ spec:
                 - time
                 type: object
               warnings:
-                description: Values in the spec that apply, but usually are a mistake.
+                description: Values in the spec that usually are a mistake, and other
+                  timelines or former destinations that could mislead a restore.
                 items:
                   properties:
                     message:

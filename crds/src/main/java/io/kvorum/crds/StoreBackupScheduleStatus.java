@@ -18,7 +18,8 @@ public record StoreBackupScheduleStatus(
     @JsonPropertyDescription(
             "Ready, Reconciling, Stalled, Verified and Continuous. Waiting is present during a problem that may end by itself, and Stalled follows after ten minutes.")
         @Nullable List<Condition> conditions,
-    @JsonPropertyDescription("Values in the spec that apply, but usually are a mistake.")
+    @JsonPropertyDescription(
+            "Values in the spec that usually are a mistake, and other timelines or former destinations that could mislead a restore.")
         @Nullable List<Finding> warnings,
     @JsonPropertyDescription("ID of the cluster that the other fields describe, in hexadecimal.")
         @Nullable String clusterID,
