@@ -178,9 +178,8 @@ final class RestoreCommand extends OperationCommand {
     }
     // The operator takes the same one.
     StoreBackupSchedule schedule =
-        VolumeJobs.schedules(api.client(), ClusterSettings.of(cluster, PodPolicy.DEFAULT).naming())
-            .stream()
-            .findFirst()
+        api.schedules(cluster).stream()
+            .min(VolumeJobs.PREFERRED_SCHEDULE)
             .orElseThrow(() ->
                 new PluginException(
                     "StoreCluster %s has no StoreBackupSchedule; name a StoreBackup with --backup"

@@ -41,6 +41,12 @@ import org.jspecify.annotations.Nullable;
 /// The Jobs that work on members' volumes: a restore, a recovery, and an inspection of a survivor.
 public final class VolumeJobs {
 
+  /// Orders schedules by name. The paused ones are last, because their backups are older.
+  public static final Comparator<StoreBackupSchedule> PREFERRED_SCHEDULE =
+      Comparator.comparing(
+              (StoreBackupSchedule each) -> Boolean.TRUE.equals(each.getSpec().paused()))
+          .thenComparing(each -> each.getMetadata().getName());
+
   private static final String FOR_ETCD = CtlJob.WORK_DIR + "/member";
   private static final String SURVIVOR_MOUNT = "/mnt/survivor";
   private static final String SURVIVOR_DIR =
@@ -350,14 +356,11 @@ public final class VolumeJobs {
     job.flag("mark-compacted", revisions > 0 ? true : null);
   }
 
-  /// The cluster's schedules, by name. The paused ones are last, because their backups are older.
+  /// The cluster's schedules, the preferred one first.
   public static List<StoreBackupSchedule> schedules(KubernetesClient client, Naming naming) {
     return Pages.list(client.resources(StoreBackupSchedule.class).inNamespace(naming.namespace()))
         .filter(each -> new ObjectRef(naming.cluster()).equals(each.getSpec().clusterRef()))
-        .sorted(
-            Comparator.comparing(
-                    (StoreBackupSchedule each) -> Boolean.TRUE.equals(each.getSpec().paused()))
-                .thenComparing(each -> each.getMetadata().getName()))
+        .sorted(PREFERRED_SCHEDULE)
         .toList();
   }
 }
