@@ -134,7 +134,7 @@ final class CertificateCheck {
     }
   }
 
-  private static boolean hasSigned(X509Certificate authority, X509Certificate certificate) {
+  static boolean hasSigned(X509Certificate authority, X509Certificate certificate) {
     if (!certificate.getIssuerX500Principal().equals(authority.getSubjectX500Principal())) {
       return false;
     }

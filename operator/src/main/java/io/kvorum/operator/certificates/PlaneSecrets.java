@@ -1,6 +1,7 @@
 package io.kvorum.operator.certificates;
 
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kvorum.crds.BootstrapSpec;
 import io.kvorum.crds.MetadataSpec;
 import io.kvorum.crds.ObjectRef;
 import io.kvorum.crds.TlsSpec;
@@ -83,6 +84,7 @@ record PlaneSecrets(
     }
     ObjectRef separate = settings.spec().tls().client().clientCASecretRef();
     if (separate == null) {
+      requireAuthorityOfImportedClients();
       return source().pem("ca.crt");
     }
     if (!settings.hasAdminPort()) {
@@ -95,6 +97,19 @@ record PlaneSecrets(
           "Secret %s of clientCASecretRef has no certificate in ca.crt".formatted(given.secret()));
     }
     return given.pem("ca.crt");
+  }
+
+  private void requireAuthorityOfImportedClients() throws GeneralSecurityException {
+    BootstrapSpec.Import from = settings.importFrom();
+    if (from != null
+        && SourceAuthorities.signOnlyServers(
+            authorities(source(), "ca.crt"),
+            authorities(bundle(), PodTemplate.CLIENT_CA),
+            from,
+            secrets)) {
+      throw new CertificateException(
+          "the members would admit every certificate from the CA of the source's servers, but importFrom.certSecretRef is from another; name a Secret with the CA of the clients in clientCASecretRef");
+    }
   }
 
   /// Whether the members admit their own certificate, which then must allow client use.

@@ -375,6 +375,36 @@ final class CertificateStepsIT {
         .contains("needs the engine Kvorum");
   }
 
+  @Test
+  void import_doesNotAdmitTheClientsOfTheServersAuthority_ifItsSourceHasAnother() throws Exception {
+    Certificates own = issued(HOSTS);
+    secret("own", own);
+    secret("clients", issued(List.of()));
+    String plain = GIVEN.formatted("");
+
+    CertificateState state = keep(importing(plain, "clients"), now);
+
+    assertThat(state.fault()).contains("importFrom.certSecretRef", "clientCASecretRef");
+    assertThat(state.usable()).isFalse();
+    assertThat(keep(importing(SEPARATE, "clients"), now).fault()).isNull();
+    assertThat(admits(read(FOR_CLIENTS), own)).isFalse();
+  }
+
+  @Test
+  void import_needsNoSeparateAuthority_ifItsSourceHasNone_orItsMembersDoWithout() throws Exception {
+    secret("own", issued(HOSTS));
+    secret("clients", issued(List.of()));
+
+    assertThat(keep(importing(GIVEN.formatted(""), "own"), now).fault()).isNull();
+    assertThat(keep(importing(GIVEN.formatted(""), "clients"), now).fault()).isNull();
+  }
+
+  private static ClusterSettings importing(String tls, String certificate) {
+    return Demo.settings(
+        "tls: %s, bootstrap: {importFrom: {endpoints: ['https://a:1'], caSecretRef: {name: own}, certSecretRef: {name: %s}, keySecretRef: {name: %2$s}}}"
+            .formatted(tls, certificate));
+  }
+
   @ParameterizedTest(name = "hibernates: {0}")
   @ValueSource(booleans = {false, true})
   void authorityThatAdmittedNobody_isNeverTrustedBesideASeparateOne(boolean hibernates)
