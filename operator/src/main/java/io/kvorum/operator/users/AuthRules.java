@@ -93,6 +93,7 @@ public final class AuthRules {
                 AccountRules.revoke(store, users.absent().stream().sorted()),
                 "no StoreUser declares " + new TreeSet<>(users.absent())))
         .or(() -> AccountRules.update(overdue, "some users were not compared in time"))
+        .or(() -> AccountRules.update(TenantKeys.remember(seen), "a tenant has its first keys"))
         .orElseGet(() -> new AccountStep.Report(finding(seen, builtIn, users), false))
         .orAtLeast(
             () -> Stream.concat(revocations(seen, users).stream(), overdue.stream()).toList());

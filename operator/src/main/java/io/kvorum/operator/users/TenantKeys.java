@@ -3,12 +3,10 @@ package io.kvorum.operator.users;
 import com.google.protobuf.ByteString;
 import io.kvorum.crds.AuthSpec;
 import io.kvorum.node.proto.tenancy.ListedRole;
-import io.kvorum.node.proto.tenancy.TenantLimits;
 import io.kvorum.operator.objects.ClusterSettings;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -17,10 +15,10 @@ import java.util.stream.Stream;
 /// Keeps a tenant from the keys that were in its prefix before it.
 ///
 /// The store knows whose keys they are, by the names of roles, so backups and imports know it too.
-/// A tenant's role names its prefix. If that has keys when the tenant loses it, an empty role of a
-/// former tenant takes its place, until another namespace gets any part of the prefix.
+/// A tenant's role names its prefix. Once that has keys, an empty role notes that it was used. This
+/// outlasts the tenant and its keys, until another namespace gets any part of the prefix.
 public final class TenantKeys {
-  private static final String FORMER_ROLE = "kvorum:former-tenant:";
+  private static final String USED_ROLE = "kvorum:used-prefix:";
 
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
@@ -32,13 +30,13 @@ public final class TenantKeys {
 
   /// A prefix that a namespace has or had, according to a role.
   private record Tenure(ListedRole role, String namespace, String prefix) {
-    boolean isFormer() {
-      return role.getName().startsWith(FORMER_ROLE);
+    boolean isNote() {
+      return role.getName().startsWith(USED_ROLE);
     }
 
-    /// Whether it is known to have keys, or to have had some at its end.
+    /// Whether it is known to have keys, or to have had some.
     boolean wasUsed(StoredAccounts store) {
-      return isFormer() || role.getKeys() > 0 || store.occupied().contains(range(prefix));
+      return isNote() || role.getKeys() > 0 || store.occupied().contains(range(prefix));
     }
 
     boolean overlaps(String other) {
@@ -60,7 +58,7 @@ public final class TenantKeys {
                 .filter(entry -> asksForKeys(store, entry))
                 .flatMap(entry -> gained(store, entry).stream()),
             tenures(store)
-                .filter(each -> !each.isFormer() && !each.role().hasTenant())
+                .filter(each -> !each.isNote() && !each.role().hasTenant())
                 .filter(each -> !roles.contains(each.role().getName()))
                 .map(each -> range(each.prefix())))
         .distinct()
@@ -72,19 +70,19 @@ public final class TenantKeys {
     if (!asksForKeys(store, entry)) {
       return Optional.empty();
     }
-    // Deleting the keys is not enough, because a watch can still read their history.
-    return tenures(store)
-        .filter(other -> !other.namespace().equals(entry.namespace()))
-        .filter(other -> other.wasUsed(store) && other.prefix().startsWith(entry.prefix()))
+    return gained(store, entry).stream()
+        .filter(store.occupied()::contains)
         .findFirst()
-        .map(other ->
-            "would get the keys of the tenant %s under %s, or their history"
-                .formatted(other.namespace(), other.prefix()))
+        .map(_ -> "would get the keys that are under %s already".formatted(entry.prefix()))
+        // Deleting the keys is not enough, because a watch can still read their history.
         .or(() ->
-            gained(store, entry).stream()
-                .filter(store.occupied()::contains)
+            tenures(store)
+                .filter(other -> !other.namespace().equals(entry.namespace()))
+                .filter(other -> other.wasUsed(store) && other.overlaps(entry.prefix()))
                 .findFirst()
-                .map(_ -> "would get the keys that are under %s already".formatted(entry.prefix())))
+                .map(other ->
+                    "could read the history of the tenant %s under %s"
+                        .formatted(other.namespace(), other.prefix())))
         .map(why -> why + " (choose another prefix, or allow that with existingKeys: Adopt)");
   }
 
@@ -118,35 +116,36 @@ public final class TenantKeys {
     return gaps;
   }
 
-  /// The call that notes whose keys a tenant's role leaves, before that role is deleted.
-  static Optional<AccountRules.Change> remember(ObservedAccounts seen, String role) {
-    String former = FORMER_ROLE + role.substring(Grant.TENANT_ROLE.length());
-    return tenure(seen.store().role(role))
-        .filter(left -> left.wasUsed(seen.store()))
-        .filter(left -> !isSuperseded(seen, left) && !seen.store().roles().containsKey(former))
-        .map(_ -> AccountRules.addRole(former));
-  }
-
-  /// The calls that forget the former tenants whose prefixes are in use again.
-  static List<AccountRules.Change> forget(ObservedAccounts seen) {
-    return seen.store().suffixes(FORMER_ROLE).stream()
-        .flatMap(rest -> tenure(seen.store().role(FORMER_ROLE + rest)).stream())
-        .filter(former -> isSuperseded(seen, former))
-        .map(former -> AccountRules.deleteRole(former.role().getName()))
+  /// The calls that note the prefixes in force that have got keys.
+  static List<AccountRules.Change> remember(ObservedAccounts seen) {
+    return seen.tenants().byNamespace().entrySet().stream()
+        .flatMap(each -> remember(seen, Grant.tenantRole(each.getKey(), each.getValue())).stream())
         .toList();
   }
 
-  /// Whether its namespace has all of the prefix again, or another has a part of it.
-  private static boolean isSuperseded(ObservedAccounts seen, Tenure ended) {
-    for (Map.Entry<String, TenantLimits> tenant : seen.tenants().byNamespace().entrySet()) {
-      String prefix = tenant.getValue().getPrefix().toStringUtf8();
-      if (tenant.getKey().equals(ended.namespace())
-          ? ended.prefix().startsWith(prefix)
-          : ended.overlaps(prefix)) {
-        return true;
-      }
-    }
-    return false;
+  /// The call that notes that the prefix of a tenant's role was used, if that is due.
+  static Optional<AccountRules.Change> remember(ObservedAccounts seen, String role) {
+    String note = USED_ROLE + role.substring(Grant.TENANT_ROLE.length());
+    return tenure(seen.store().role(role))
+        .filter(each -> each.wasUsed(seen.store()))
+        .filter(each -> !seen.store().roles().containsKey(note) && !isHandedOver(seen, each))
+        .map(_ -> AccountRules.addRole(note));
+  }
+
+  /// The calls that delete the notes of prefixes that were handed over.
+  static List<AccountRules.Change> forget(ObservedAccounts seen) {
+    return seen.store().suffixes(USED_ROLE).stream()
+        .flatMap(rest -> tenure(seen.store().role(USED_ROLE + rest)).stream())
+        .filter(note -> isHandedOver(seen, note))
+        .map(note -> AccountRules.deleteRole(note.role().getName()))
+        .toList();
+  }
+
+  /// Whether another namespace has a part of the prefix.
+  private static boolean isHandedOver(ObservedAccounts seen, Tenure tenure) {
+    return seen.tenants().byNamespace().entrySet().stream()
+        .filter(tenant -> !tenant.getKey().equals(tenure.namespace()))
+        .anyMatch(tenant -> tenure.overlaps(tenant.getValue().getPrefix().toStringUtf8()));
   }
 
   private static Stream<Tenure> tenures(StoredAccounts store) {
@@ -154,7 +153,7 @@ public final class TenantKeys {
   }
 
   private static Stream<Tenure> tenures(StoredAccounts store, String beginning) {
-    return Stream.of(Grant.TENANT_ROLE + beginning, FORMER_ROLE + beginning)
+    return Stream.of(Grant.TENANT_ROLE + beginning, USED_ROLE + beginning)
         .flatMap(start -> store.suffixes(start).stream().map(rest -> store.role(start + rest)))
         .flatMap(role -> tenure(role).stream());
   }

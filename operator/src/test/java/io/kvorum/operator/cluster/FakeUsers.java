@@ -827,13 +827,27 @@ public final class FakeUsers {
     var seen =
         ObservedAccounts.of(
             settings,
-            new StoredAccounts(enabled, decided, users, roles, Set.of())
+            new StoredAccounts(
+                    enabled,
+                    decided,
+                    users,
+                    new TreeMap<>(Maps.transformValues(roles, this::withUsage)),
+                    Set.of())
                 .lookingUp(settings, this::hasKeys),
             AuthRules.awaitsAuth(settings, podAwaitsAuth, record.origin()));
     if (bugs.contains(Bug.INVALID_TENANT_IS_DROPPED) && seen.tenants().fault() != null) {
       seen.tenants().byNamespace().remove("a");
     }
     return seen;
+  }
+
+  private ListedRole withUsage(ListedRole role) {
+    String prefix = role.getTenant().getPrefix().toStringUtf8();
+    return role.hasTenant() && !bugs.contains(Bug.KEYS_ARE_NOT_LOOKED_UP)
+        ? role.toBuilder()
+            .setKeys(Maps.filterKeys(keys, key -> key.startsWith(prefix)).size())
+            .build()
+        : role;
   }
 
   private boolean hasKeys(TenantKeys.Range range) {
@@ -889,7 +903,12 @@ public final class FakeUsers {
         .or(() -> ClosingRules.next(record, observed))
         .ifPresentOrElse(
             this::perform, () -> perform(step, settings.naming().namespace() + "/root", root));
+    boolean keepsLock = isOverdue && step instanceof AccountStep.Update;
     isOverdue = false;
+    // The real loop decides again under its lock, so no user's loop undoes an overdue deletion.
+    if (keepsLock) {
+      stepCluster(now, state);
+    }
   }
 
   private void stepUser(StoreUser user, Instant now) {

@@ -6,7 +6,10 @@ import com.google.protobuf.ByteString;
 import io.kvorum.node.proto.tenancy.AccountsResponse;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.objects.ClusterSettings;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -26,18 +29,19 @@ final class TenantKeysTest {
           """
           an empty prefix       |                     | /a0      | prefix: /a/                      |
           keys of anybody       |                     | /a/k     | prefix: /a/                      | under /a/ already
-          adopted keys          | former-tenant:b:/a/ | /a/k     | prefix: /a/, existingKeys: Adopt |
+          adopted keys          | used-prefix:b:/a/   | /a/k     | prefix: /a/, existingKeys: Adopt |
           its present prefix    | tenant:a:/a/        | /a/k     | prefix: /a/                      |
-          its former prefix     | former-tenant:a:/a/ | /a/k     | prefix: /a/                      |
+          its former prefix     | used-prefix:a:/a/   | /a/k     | prefix: /a/                      |
           narrowed              | tenant:a:/a/        | /a/x/k   | prefix: /a/x/                    |
           widened over nothing  | tenant:a:/a/x/      | /a/x/k   | prefix: /a/                      |
           widened downwards     | tenant:a:/a/x/      | /a/x     | prefix: /a/                      | under /a/ already
           widened upwards       | tenant:a:/a/x/      | /a/x0    | prefix: /a/                      | under /a/ already
           moved                 | tenant:a:/a/        | /c/k     | prefix: /c/                      | under /c/ already
-          a removed tenant      | former-tenant:b:/a/ | /a/k     | prefix: /a/                      | the tenant b under /a/
-          its deleted keys      | former-tenant:b:/a/ | /z       | prefix: /                        | or their history
-          a part of its keys    | former-tenant:b:/a/ | /a/x/k   | prefix: /a/x/                    | under /a/x/ already
-          a part without keys   | former-tenant:b:/a/ | /a/y/k   | prefix: /a/x/                    |
+          a removed tenant      | used-prefix:b:/a/   | /a/k     | prefix: /a/                      | under /a/ already
+          its deleted keys      | used-prefix:b:/a/   | z        | prefix: /                        | history of the tenant b under /a/
+          a part of its history | used-prefix:b:/a/   | /a/y/k   | prefix: /a/x/                    | history of the tenant b under /a/
+          replaced while unused | tenant:b:/a/        | /z       | prefix: /a/                      |
+          beside a removed one  | used-prefix:b:/b/   | /b/k     | prefix: /a/                      |
           """)
   void entry_isInForce_unlessItGetsTheKeysOfOthers(
       String name, @Nullable String role, String key, String entry, @Nullable String fault) {
@@ -58,28 +62,37 @@ final class TenantKeysTest {
   }
 
   @Test
-  void removedTenant_isRemembered_onlyIfItLeavesKeys() {
+  void prefix_isNoted_onceItHasKeys_becauseTheyMayBeGoneWhenItsTenantIs() {
     var role = store.addRolesBuilder().setName("kvorum:tenant:b:/b/").setOwner(Grant.CLUSTER);
     role.getTenantBuilder().setPrefix(ByteString.copyFromUtf8("/b/"));
+    String listed = "{namespace: b, prefix: /b/}";
+    var users =
+        new AuthRules.Users(
+            Set.of(), Set.of(), Set.of(), Set.of(), Duration.ZERO, Set.of(), Set.of(), true);
+    assertThat(TenantKeys.remember(seen(listed))).isEmpty();
     assertThat(TenantKeys.remember(seen(""), role.getName())).isEmpty();
 
     role.setKeys(1);
 
-    assertThat(TenantKeys.remember(seen(""), role.getName()))
-        .contains(AccountRules.addRole("kvorum:former-tenant:b:/b/"));
+    var note = AccountRules.addRole("kvorum:used-prefix:b:/b/");
+    assertThat(TenantKeys.remember(seen(""), role.getName())).contains(note);
+    assertThat(AuthRules.next(seen(listed), Map.of(), users))
+        .isInstanceOfSatisfying(
+            AccountStep.Update.class, update -> assertThat(update.changes()).containsExactly(note));
     assertThat(seen("{namespace: a, prefix: /b/}").tenants().byNamespace()).isEmpty();
   }
 
   @Test
-  void formerTenant_isForgotten_onceItsPrefixIsInUseAgain() {
-    String role = "kvorum:former-tenant:b:/b/";
+  void note_isDeleted_onlyOnceAnotherNamespaceHasThePrefix() {
+    String role = "kvorum:used-prefix:b:/b/";
     store.addRolesBuilder().setName(role);
     List<AccountRules.Change> deletion = List.of(AccountRules.deleteRole(role));
 
     assertThat(TenantKeys.forget(seen("{namespace: a, prefix: /b/}"))).isEmpty();
     assertThat(TenantKeys.forget(seen("{namespace: b, prefix: /b/x/}"))).isEmpty();
-    assertThat(TenantKeys.forget(seen("{namespace: b, prefix: /b/}"))).isEqualTo(deletion);
-    assertThat(TenantKeys.forget(seen("{namespace: a, prefix: /b/x/}"))).isEqualTo(deletion);
+    assertThat(TenantKeys.forget(seen("{namespace: b, prefix: /b/}"))).isEmpty();
+    assertThat(TenantKeys.forget(seen("{namespace: a, prefix: /b/x/, existingKeys: Adopt}")))
+        .isEqualTo(deletion);
   }
 
   private ObservedAccounts seen(String tenants) {
