@@ -1710,7 +1710,7 @@ spec:
                           them in secretRef. None: traffic is not encrypted. Without
                           this field, a cluster keeps the TLS that it has. A new cluster
                           then gets Operator, so that only clients with a certificate
-                          are served, and an import gets None.'
+                          are served, and an import from http:// endpoints gets None.'
                         enum:
                         - Operator
                         - CertManager
@@ -2064,7 +2064,7 @@ spec:
                           them in secretRef. None: traffic is not encrypted. Without
                           this field, a cluster keeps the TLS that it has. A new cluster
                           then gets Operator, so that only clients with a certificate
-                          are served, and an import gets None.'
+                          are served, and an import from http:// endpoints gets None.'
                         enum:
                         - Operator
                         - CertManager

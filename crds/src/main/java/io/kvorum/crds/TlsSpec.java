@@ -100,7 +100,7 @@ public record TlsSpec(
           "clientAuth and applicationSecretMetadata need a source; add source: Operator, or remove them")
   public record Client(
       @JsonPropertyDescription(
-              "Where certificates come from. Operator: the operator issues and renews them with its own CA. CertManager: cert-manager issues them, using issuerRef. Secret: you provide them in secretRef. None: traffic is not encrypted. Without this field, a cluster keeps the TLS that it has. A new cluster then gets Operator, so that only clients with a certificate are served, and an import gets None.")
+              "Where certificates come from. Operator: the operator issues and renews them with its own CA. CertManager: cert-manager issues them, using issuerRef. Secret: you provide them in secretRef. None: traffic is not encrypted. Without this field, a cluster keeps the TLS that it has. A new cluster then gets Operator, so that only clients with a certificate are served, and an import from http:// endpoints gets None.")
           Source source,
       @JsonPropertyDescription(
               "Secret that contains tls.crt, tls.key and ca.crt. It is required when source is Secret.")

@@ -15,6 +15,7 @@ import io.kvorum.crds.StoreClusterSpec;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.TlsSpec;
 import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.Scheme;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -23,11 +24,12 @@ import java.util.stream.Stream;
 
 /// Finds out what a cluster keeps where its spec is silent. The first of these that exists decides:
 ///
-/// 1. its record. One of 0.1.0 has no such part, and there silence meant plaintext.
+/// 1. its record. One of 0.1.0 has no such part, and there silence meant plaintext. A cluster that
+///    still waits for its first data has served nobody, so it keeps no TLS.
 /// 2. the status of a cluster that has been bootstrapped, if the record is lost.
 /// 3. its volume claims, which outlive both. They need only the TLS, because the data knows whether
-///    authentication is on.
-/// 4. the default: a new cluster is closed, unless it must serve the clients of an import's source.
+///    authentication is on. A claim of 0.1.0 or of a snapshot does not tell, but its Pod does.
+/// 4. the default: closed, unless the cluster imports from a source that serves plaintext.
 ///
 /// The result is never weaker than a Pod that is ready, since that may have begun to serve while no
 /// operator ran.
@@ -45,17 +47,15 @@ public final class KeptAccess {
     StoreClusterStatus status =
         Objects.requireNonNullElse(cluster.getStatus(), StoreClusterStatus.EMPTY);
     boolean wasFormed = status.clusterID() != null;
+    TlsSpec.Client byDefault =
+        wasFormed || importsInPlaintext(cluster) ? AccessSettings.PLAINTEXT : AccessSettings.CLOSED;
+    boolean awaitsData = !wasFormed && !record.bootstrapped() && record.origin().source() != null;
     Access found =
         recorded(record)
+            .map(kept -> awaitsData ? new Access(byDefault, kept.auth()) : kept)
             .or(() -> Optional.ofNullable(status.access()).filter(_ -> wasFormed))
-            .orElseGet(() ->
-                new Access(
-                    ofClaims(own(cluster, claims))
-                        .orElse(
-                            wasFormed || imports(cluster)
-                                ? AccessSettings.PLAINTEXT
-                                : AccessSettings.CLOSED),
-                    null));
+            .orElseGet(
+                () -> new Access(ofClaims(own(cluster, claims), pods).orElse(byDefault), null));
     return atLeast(
         found,
         own(cluster, pods)
@@ -88,20 +88,31 @@ public final class KeptAccess {
   }
 
   /// The claims differ if a change was interrupted, and then the strictest counts.
-  private static Optional<TlsSpec.Client> ofClaims(Stream<PersistentVolumeClaim> claims) {
+  private static Optional<TlsSpec.Client> ofClaims(
+      Stream<PersistentVolumeClaim> claims, List<Pod> pods) {
     return claims
-        .map(KeptAccess::ofClaim)
+        .flatMap(claim -> ofClaim(claim, pods).stream())
         .min(
             Comparator.comparing(
                 AccessSettings::level, Comparator.nullsLast(Comparator.naturalOrder())));
   }
 
-  /// A claim of 0.1.0 has no annotation. One that cannot be read must not open the store.
-  private static TlsSpec.Client ofClaim(PersistentVolumeClaim claim) {
-    String text = claim.getMetadata().getAnnotations().get(Labels.CLIENT_TLS);
-    if (text == null) {
-      return AccessSettings.PLAINTEXT;
-    }
+  /// The Pod need not be the cluster's own yet, because claims are adopted first.
+  private static Optional<TlsSpec.Client> ofClaim(PersistentVolumeClaim claim, List<Pod> pods) {
+    return Optional.ofNullable(claim.getMetadata().getAnnotations().get(Labels.CLIENT_TLS))
+        .map(KeptAccess::parse)
+        .or(() ->
+            pods.stream()
+                .filter(pod -> pod.getMetadata().getName().equals(claim.getMetadata().getName()))
+                .findFirst()
+                .map(pod ->
+                    MemberArguments.clientTls(pod)
+                        .map(asked -> AccessSettings.atLeast(AccessSettings.PLAINTEXT, asked))
+                        .orElse(AccessSettings.PLAINTEXT)));
+  }
+
+  /// An annotation that cannot be read must not open the store.
+  private static TlsSpec.Client parse(String text) {
     try {
       TlsSpec.Client tls =
           Defaults.apply(JSON.unmarshal(text, ObjectNode.class), TlsSpec.Client.class);
@@ -119,10 +130,12 @@ public final class KeptAccess {
             .retain("source", "secretRef", "issuerRef", "clientAuth", "clientCASecretRef"));
   }
 
-  private static boolean imports(StoreCluster cluster) {
+  /// Plaintext would not suit the clients of a source with TLS, and would show its keys to all.
+  private static boolean importsInPlaintext(StoreCluster cluster) {
     return Optional.ofNullable(cluster.getSpec())
         .map(StoreClusterSpec::bootstrap)
         .map(BootstrapSpec::importFrom)
+        .filter(from -> from.endpoints().stream().allMatch(url -> Scheme.of(url) == Scheme.HTTP))
         .isPresent();
   }
 }

@@ -3,8 +3,10 @@ package io.kvorum.operator.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.Access;
 import io.kvorum.crds.Finding;
+import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.TlsSpec;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.cluster.status.SpecWarnings;
@@ -13,12 +15,14 @@ import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.SourceRecord;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.objects.ClusterObjects;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.KeptAccess;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.PodPolicy;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -34,6 +38,9 @@ final class AccessRulesTest {
   private static final String OWN_TLS = "source: Secret, secretRef: {name: own}";
   private static final String OWN_CA = OWN_TLS + ", clientCASecretRef: {name: clients}";
   private static final String TENANTS = "auth: {tenants: [{namespace: a, prefix: /a/}]}";
+  private static final String IMPORT = "bootstrap: {importFrom: {endpoints: ['http://a:1']}}";
+  private static final String IMPORT_WITH_TLS =
+      "bootstrap: {importFrom: {endpoints: ['https://a:1']}}";
 
   private ClusterRecord record = ClusterRecord.NONE;
   private CertificateState certificates = CertificateState.NONE;
@@ -81,10 +88,43 @@ final class AccessRulesTest {
         "auth: {enabled: false} | OPERATOR",
         "engine: Etcd, version: v3.6.5, image: {repository: etcd} | OPERATOR",
         "bootstrap: {restore: {claimName: old}} | OPERATOR",
-        "bootstrap: {importFrom: {endpoints: [a]}} | NONE"
+        IMPORT_WITH_TLS + " | OPERATOR",
+        IMPORT + " | NONE"
       })
-  void newCluster_isClosed_unlessItImports(String fields, TlsSpec.Source source) {
+  void newCluster_isClosed_unlessItImportsInPlaintext(String fields, TlsSpec.Source source) {
     assertThat(stated(fields).clientTLS().source()).isEqualTo(source);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        IMPORT + " | " + IMPORT_WITH_TLS,
+        IMPORT + " | bootstrap: {restore: {claimName: old}}",
+        IMPORT_WITH_TLS + " | " + IMPORT
+      })
+  void correctedSource_decidesAgain_untilTheClusterIsFormed(String first, String corrected) {
+    record =
+        record
+            .keeping(settings(first).access().firstRecord())
+            .withSource(SourceRecord.of("a", SourceRecord.Verdict.RESTORED, "", Instant.EPOCH));
+
+    assertThat(apply(corrected)).isEqualTo(stated(corrected));
+
+    record = record.formed("c1");
+    assertThat(apply(first)).isEqualTo(stated(corrected));
+  }
+
+  @Test
+  void closedCluster_staysClosed_whileItRestoresAfterLosingItsRecordAndVolumes() {
+    var cluster = Demo.stating("");
+    cluster.setStatus(Serialization.unmarshal("{\"clusterID\": \"c1\"}", StoreClusterStatus.class));
+    record =
+        record
+            .keeping(settings("").access().firstRecord())
+            .withSource(SourceRecord.of("a", SourceRecord.Verdict.RESTORED, "", Instant.EPOCH));
+
+    assertThat(KeptAccess.of(cluster, record, List.of(), List.of())).isEqualTo(stated(""));
   }
 
   @Test

@@ -133,14 +133,40 @@ final class SilentSpecTest {
     assertThat(warnings().toString()).contains("{source: Operator}", "{source: None}");
   }
 
+  /// 0.1.0 noted no TLS on its claims, and a claim that is made from a snapshot has none either.
   @Test
-  void volumesOfTheLastRelease_stayOpen() {
+  void volumeThatDoesNotTell_isClosed() {
     formOpen();
     forgetAccess();
     uninstall();
     create("");
 
-    assertThat(isClosed()).isFalse();
+    assertThat(isClosed()).isTrue();
+  }
+
+  @Test
+  void orphanedMemberOfTheLastRelease_staysOpen_andIsNotRestarted() {
+    formOpen();
+    forgetAccess();
+    String pod = awaitPod().getMetadata().getUid();
+    loops.api.deleteAll(StoreCluster.class);
+    loops.api.deleteAll(StoreState.class);
+    for (var type :
+        List.of(
+            StoreMember.class,
+            Pod.class,
+            Service.class,
+            ConfigMap.class,
+            PodDisruptionBudget.class)) {
+      for (HasMetadata object : loops.api.list(type)) {
+        loops.api.patch(type, object.getMetadata().getName(), "metadata: {ownerReferences: []}");
+      }
+    }
+    create("");
+    loops.awaitReady(CLUSTER);
+    loops.runFor(A_WHILE);
+
+    assertThat(awaitPod().getMetadata().getUid()).isEqualTo(pod);
   }
 
   @Test
@@ -215,6 +241,7 @@ final class SilentSpecTest {
     } else {
       formOpen();
       forgetAccess();
+      loops.runFor(Duration.ofMinutes(1));
     }
     boolean mayBeClosed = mustBeClosed;
     for (int turn = 0; turn < 12; turn++) {
