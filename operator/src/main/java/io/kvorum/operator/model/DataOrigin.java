@@ -22,16 +22,6 @@ public record DataOrigin(
 
   public static final DataOrigin NONE = new DataOrigin(null, null, null, null, false, null);
 
-  /// An origin of which no source is recorded.
-  public DataOrigin(
-      @Nullable RestoreRecord restore,
-      @Nullable RecoveryRecord recovery,
-      @Nullable RecoveryRecord lastRecovery,
-      @Nullable ImportStage importStage,
-      boolean fenced) {
-    this(restore, recovery, lastRecovery, importStage, fenced, null);
-  }
-
   /// How far an import has come. Clients can write in the last two stages.
   public enum ImportStage {
     STANDBY,
