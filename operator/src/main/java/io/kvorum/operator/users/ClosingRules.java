@@ -53,6 +53,8 @@ public final class ClosingRules {
     /// The store is open, and its accounts are as declared.
     AGREED;
 
+    /// How far a pass has come.
+    ///
     /// @param step that of [AuthRules]
     /// @param areUsersCompared see [Comparison#isComplete]
     public static Progress of(AccountStep step, boolean isOpen, boolean areUsersCompared) {
