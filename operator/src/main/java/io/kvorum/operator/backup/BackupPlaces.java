@@ -112,7 +112,8 @@ public record BackupPlaces(List<Place> places, boolean hasOrigin) {
   /// restored after its first backup.
   public BackupPlaces withOrigin(
       BootstrapSpec.@Nullable Restore restore, @Nullable RestoredData restored) {
-    if (hasOrigin || restore == null || restore.destination() == null || restored == null) {
+    BackupDestination destination = restore == null ? null : restore.destination();
+    if (hasOrigin || restore == null || destination == null || restored == null) {
       return this;
     }
     // A restore from an archive reports TIMELINE/SEQUENCE/REVISION/START-REVISION.
@@ -121,7 +122,7 @@ public record BackupPlaces(List<Place> places, boolean hasOrigin) {
         .filter(each -> each.matches("[^/]+(/\\d{1,18}){3}"))
         .map(each -> Long.parseLong(each.substring(each.lastIndexOf('/') + 1)))
         .min(Comparator.naturalOrder())
-        .map(start -> new Place(restore.destination(), restore.job(), start, Instant.EPOCH, null))
+        .map(start -> new Place(destination, restore.job(), start, Instant.EPOCH, null))
         .map(origin -> new BackupPlaces(has(origin) ? places : with(origin).places, true))
         .orElse(this);
   }

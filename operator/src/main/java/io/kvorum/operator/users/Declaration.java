@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 public record Declaration(
     @Nullable AuthSpec auth, boolean awaitsAuth, boolean hasUsers, @Nullable String hash) {
 
+  /// What these settings and users declare.
+  ///
   /// @param users the version of each of [#users], by its UID; null if one is unknown or differs
   /// @param root the version of root's Secrets
   public static Declaration of(
