@@ -215,6 +215,7 @@ storage.storageClassName:
 # A CA that was put back would stay trusted for the overlap.
 tls.client: {from: {client: {source: Operator, caOverlap: 0s}, peer: {source: None}}, valid: [{source: None}]}
 tls:
+  from: {tls: {client: {source: None}}}
   valid:
     - {client: {source: Operator}}
     - {client: {source: Secret, secretRef: {name: given}, clientCASecretRef: {name: given}}}

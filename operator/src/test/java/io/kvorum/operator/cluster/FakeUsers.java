@@ -232,7 +232,7 @@ public final class FakeUsers {
   private static List<ClusterSettings> tenants(String... lists) {
     return Stream.of(lists)
         .map(list ->
-            "---\n{metadata: {name: demo, namespace: default}, spec: {auth: {rootPasswordSecretRef: {name: root}, tenants: [%s]}}}"
+            "---\n{metadata: {name: demo, namespace: default}, spec: {tls: {client: {source: None}}, auth: {rootPasswordSecretRef: {name: root}, tenants: [%s]}}}"
                 .formatted(list.replaceAll("(\\w+) (/[\\w/]*)", "{namespace: $1, prefix: $2}")))
         .map(
             text -> ClusterSettings.of(YAML.unmarshal(text, StoreCluster.class), PodPolicy.DEFAULT))
