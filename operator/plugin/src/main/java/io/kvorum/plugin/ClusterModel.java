@@ -280,6 +280,8 @@ final class ClusterModel {
                   false,
                   null));
       case Step.DeleteAgent delete -> agents.removeIf(agent -> agent.name().equals(delete.pod()));
+      // ClosingModel follows these.
+      case Step.CloseMember _, Step.OpenStore _ -> {}
       case Step.AdoptMembers _,
           Step.OfStandby _,
           Step.CreateJob _,
@@ -291,8 +293,6 @@ final class ClusterModel {
           Step.RetireVolume _,
           Step.UpdateCertificates _,
           Step.RefreshMount _,
-          Step.CloseMember _,
-          Step.OpenStore _,
           Step.SetVolumeOwner _,
           Step.Compact _,
           Step.Defragment _,
