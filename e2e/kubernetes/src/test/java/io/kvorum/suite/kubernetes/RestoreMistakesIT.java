@@ -127,6 +127,7 @@ final class RestoreMistakesIT {
   }
 
   private String ctl(String command) {
-    return Kubernetes.mustSucceed(kubernetes.plugin(("ctl orders -- " + command).split(" ", -1)));
+    return Kubernetes.mustSucceed(
+        kubernetes.plugin("ctl", "--cluster=orders").with("--").with(command.split(" ", -1)));
   }
 }

@@ -59,10 +59,23 @@ final class SilentClusters {
     assertOpen();
   }
 
-  /// The operator of 0.1.0 would open the cluster, so its record makes that operator fail.
+  /// The operator of 0.1.0 would open the cluster, so its record makes that operator fail. It says
+  /// so in the status. Kubernetes rejects that status if it has a warning that 0.1.0 does not know,
+  /// and then only the log tells.
   void assertClosedAndLeftAlone() {
-    kubernetes.awaitCause(CLOSED, "reconciliation keeps failing");
+    Kubernetes.await(
+        "the old operator reports that its passes fail",
+        ClusterFixture.SETTLES,
+        () ->
+            kubernetes.storeCluster(CLOSED).toString().contains("reconciliation keeps failing")
+                || operatorLog().contains("storeclusters/" + CLOSED + "/status"));
     assertClosed();
+  }
+
+  private String operatorLog() {
+    return kubernetes
+        .tryKubectl("", "logs", "-n", Kubernetes.OPERATOR_NAMESPACE, "deploy/kvorum-operator")
+        .output();
   }
 
   void assertClosedAndHealthy() {
