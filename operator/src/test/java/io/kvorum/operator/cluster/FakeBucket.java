@@ -283,12 +283,14 @@ final class FakeBucket {
     if (full || cluster.data.revision() != own.revision()) {
       backups.add(upload(cluster, own, full || backups.isEmpty(), now));
     }
-    Timeline saved = with(own, backups);
-    timelines.put(saved.id(), saved);
+    Timeline grown = with(own, backups);
+    timelines.put(own.id(), grown);
     assertThat(cluster.data.has(newest(own)))
         .as("a fork is taken for the future of %s", own.id())
         .isTrue();
-    boolean finished = prune(cluster, saved, calls - 2);
+    boolean finished = prune(cluster, grown, calls - 2);
+    // A store that was only bumped is empty again, once the backups from before that are gone.
+    Timeline saved = Objects.requireNonNull(timelines.get(own.id()));
     cluster.timeline = saved.id();
     cluster.forks = ancestry().forks(saved).stream().map(Timeline::id).toList();
     List<Timeline> candidates = checkedCandidates();
