@@ -440,7 +440,7 @@ final class AncestryTest {
     Cluster empty = new Cluster("e").atHome();
     empty.store.compactRevision = revision == 1 ? -1 : revision;
     empty.save(Run.FULL);
-    empty.store.users.add("made by the operator");
+    empty.store.users.add("kvorum-operator");
     empty.store.authRevision++;
 
     BackupOutcome outcome = empty.save(run);
@@ -476,6 +476,20 @@ final class AncestryTest {
     empty.save(Run.DELTA);
     assertThat(newest("")).isEqualTo("e-1");
     assertThat(new ArchiveListing(fixture.destination).hasNoData()).isFalse();
+  }
+
+  @ParameterizedTest
+  @EnumSource(Run.class)
+  void storeWithoutKeys_isNotEmpty_ifItHasAUserThatNoOperatorManages(Run run) {
+    fixture.destination.objects.clear();
+    var store = new Cluster("e");
+    store.save(Run.FULL);
+    store.store.users.add("alice");
+    store.store.authRevision++;
+    store.save(run);
+
+    assertThat(new ArchiveListing(fixture.destination).hasNoData()).isFalse();
+    assertThat(newest("")).isEqualTo("e-1");
   }
 
   @Test

@@ -103,7 +103,7 @@ final class CtlFuzzTest extends FuzzTarget {
             "2026-01-01T00:00:00Z",
             100,
             "ab",
-            new BackupManifest.Contents(5, 9, 0, 9, "ab", 1, "ab", List.of("ab"), null),
+            new BackupManifest.Contents(5, 9, 0, 9, "ab", 1, "ab", true, List.of("ab"), null),
             new BackupManifest.Origin(
                 "1", "3.6.0", "0.1.0", 1, List.of("a"), new BackupManifest.Position("e1", 12)),
             new BackupManifest.Labels("owner", "id"),

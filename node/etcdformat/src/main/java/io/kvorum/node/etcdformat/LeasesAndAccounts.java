@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.etcdformat.bolt.BoltEntries;
 import io.kvorum.node.etcdformat.bolt.BoltFile;
+import io.kvorum.node.net.users.ManagedUsers;
 import io.kvorum.node.proto.archive.BackupRow;
 import io.kvorum.node.proto.auth.User;
 import java.security.MessageDigest;
@@ -15,6 +16,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /// The rows of a backup that have no history: leases, users and roles.
@@ -85,6 +87,20 @@ public record LeasesAndAccounts(List<BackupRow> rows) {
   public boolean hasRoot() {
     byte[] root = bucket(EtcdBuckets.AUTH_USERS).get(EtcdBuckets.utf8(Accounts.ROOT));
     return root != null && AccountRows.user(root, 0).roles().contains(Accounts.ROOT);
+  }
+
+  /// Whether a user exists that no operator has made.
+  public boolean hasUnmanagedUsers() {
+    return ManagedUsers.firstUnmanaged(
+            names(EtcdBuckets.AUTH_USERS), Set.copyOf(names(EtcdBuckets.AUTH_ROLES)))
+        .isPresent();
+  }
+
+  private List<String> names(String bucket) {
+    return rows.stream()
+        .filter(row -> row.getBucket().equals(bucket))
+        .map(row -> row.getKey().toStringUtf8())
+        .toList();
   }
 
   /// These leases with other users and roles. Auth is on if it is in either, so no data is opened.

@@ -68,11 +68,11 @@ public record Ancestry(List<Timeline> timelines) {
         TimelineContents.UNKNOWN);
   }
 
-  /// Whether no client has written to a timeline's store, or to one that it is a copy of. Users do
-  /// not count, because the operator creates them. Such a timeline displaces no other.
+  /// Whether no client has written to a timeline's store, or to one that it is a copy of. What the
+  /// operator creates does not count. Such a timeline displaces no other.
   public boolean isEmpty(Timeline own) {
     List<Timeline> line = line(own);
-    return line.stream().noneMatch(each -> each.contents().hasKeys())
+    return line.stream().noneMatch(each -> each.contents().isWritten())
         && records(line)
             .filter(Ancestor::isParent)
             .allMatch(each -> ids(line).contains(each.timeline()));

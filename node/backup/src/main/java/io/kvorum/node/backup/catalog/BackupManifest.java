@@ -69,6 +69,7 @@ public record BackupManifest(
   ///   `revision` for a delta that was cut at the size bound.
   /// @param stateSha256 the hash of the leases and accounts
   /// @param authRevision starts at 1, and rises with each change of a user or role
+  /// @param hasUnmanagedUsers null if the program that saved the backup could not tell
   /// @param lastChanges marks of the last few changes, by which most forks of etcd are found
   /// @param v2 the tree of API v2 at `stateRevision`. Null if it was never written to, or if the
   ///   member or the program that saved the backup could not tell.
@@ -80,6 +81,7 @@ public record BackupManifest(
       String stateSha256,
       long authRevision,
       String accountsSha256,
+      @Nullable Boolean hasUnmanagedUsers,
       List<String> lastChanges,
       @Nullable V2Tree v2) {
 
@@ -253,6 +255,9 @@ public record BackupManifest(
   private static boolean isScalarOf(JsonNode json, Type type) {
     if (json.isTextual()) {
       return type.equals(String.class) || (type instanceof Class<?> named && named.isEnum());
+    }
+    if (json.isBoolean()) {
+      return type.equals(Boolean.class);
     }
     if (type.equals(double.class)) {
       return json.isNumber();

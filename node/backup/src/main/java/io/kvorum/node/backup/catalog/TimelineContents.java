@@ -5,12 +5,13 @@ import java.util.stream.LongStream;
 
 /// What a timeline's last manifest tells about the writes in it.
 ///
-/// @param hasKeys whether its backups have a key of either API, or the deletion of one
+/// @param isWritten whether its backups have a key of either API, the deletion of one, or a user
+///   that no operator manages
 /// @param hasOwnAccounts whether users or roles have changed since its first backup
 /// @param v2Sha256 the hash of its tree of API v2; empty if it has none
 /// @param lastChange the sequence number of the last backup that saved a write
 public record TimelineContents(
-    boolean hasKeys, boolean hasOwnAccounts, String v2Sha256, long lastChange) {
+    boolean isWritten, boolean hasOwnAccounts, String v2Sha256, long lastChange) {
 
   /// Without a manifest, anything may have been written.
   public static final TimelineContents UNKNOWN =
@@ -29,6 +30,7 @@ public record TimelineContents(
     return new TimelineContents(
         !contents.lastChanges().isEmpty()
             || !contents.v2Sha256().isEmpty()
+            || Boolean.TRUE.equals(contents.hasUnmanagedUsers())
             || revisions.anyMatch(revision -> revision != contents.revision()),
         contents.authRevision() != manifest.notes().firstAuthRevision(),
         contents.v2Sha256(),

@@ -68,6 +68,7 @@ final class DeltaReceiver {
             rows.sha256(),
             rows.authRevision().orElse(1L),
             rows.accountsSha256(),
+            rows.hasUnmanagedUsers(),
             last.marks(),
             end.getV2Sha256().isEmpty()
                 ? null

@@ -71,6 +71,7 @@ record FullFile(BackupManifest.Contents contents, Lineage.Relation lineage) {
             state.sha256(),
             state.authRevision().orElse(1L),
             state.accountsSha256(),
+            state.hasUnmanagedUsers(),
             last.marks(),
             v2.map(tree -> new BackupManifest.V2Tree(tree.index(), tree.sha256(), tree.sizeBytes()))
                 .orElse(null)),

@@ -38,12 +38,6 @@ public final class ClientWrites {
     Set<String> roles =
         accounts.roles().stream().map(role -> role.name()).collect(Collectors.toSet());
     List<String> names = accounts.users().stream().map(user -> user.name()).toList();
-    // A restore's Job makes root with the other built-in users, before the operator can own them.
-    boolean hasBuiltIn = names.stream().anyMatch(name -> name.startsWith(ManagedUsers.RESERVED));
-    return names.stream()
-        .filter(name -> !roles.contains(ManagedUsers.ROLE + ManagedUsers.withoutRotation(name)))
-        .filter(name -> !(hasBuiltIn && ManagedUsers.isReserved(name)))
-        .findFirst()
-        .map(name -> "the user " + name);
+    return ManagedUsers.firstUnmanaged(names, roles).map(name -> "the user " + name);
   }
 }

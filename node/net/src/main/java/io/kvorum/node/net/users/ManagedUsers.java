@@ -1,5 +1,8 @@
 package io.kvorum.node.net.users;
 
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /// Tells which users an operator manages, and may revoke.
@@ -26,6 +29,16 @@ public final class ManagedUsers {
   /// @param hasOwner tests the name of a role
   public static boolean isRevocable(String username, Predicate<String> hasOwner) {
     return !username.equals(ROOT) && hasOwner.test(ROLE + withoutRotation(username));
+  }
+
+  /// The first of a store's users that no operator has made.
+  public static Optional<String> firstUnmanaged(List<String> users, Set<String> roles) {
+    // A restore's Job makes root with the other built-in users, before the operator can own them.
+    boolean hasBuiltIn = users.stream().anyMatch(name -> name.startsWith(RESERVED));
+    return users.stream()
+        .filter(name -> !roles.contains(ROLE + withoutRotation(name)))
+        .filter(name -> !(hasBuiltIn && isReserved(name)))
+        .findFirst();
   }
 
   /// The name that a user shares with its rotations. Reserved names have none.
