@@ -8,6 +8,7 @@ import io.kvorum.crds.BootstrapSpec;
 import io.kvorum.crds.Defaults;
 import io.kvorum.crds.JobSpec;
 import io.kvorum.crds.ObjectRef;
+import io.kvorum.crds.RestoredData;
 import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupSchedule;
@@ -157,8 +158,7 @@ public final class VolumeJobs {
   }
 
   private Draft restore(BootstrapSpec.Restore restore, String name) {
-    StoreBackup backup =
-        client.resources(StoreBackup.class).inNamespace(namespace).withName(name).get();
+    StoreBackup backup = backup(name);
     if (backup == null) {
       return new Draft.Impossible(
           "StoreBackup %s does not exist; correct backupRef".formatted(name));
@@ -215,18 +215,47 @@ public final class VolumeJobs {
     Draft draft =
         asked.claimName() != null ? fromClaim(asked.claimName(), asked) : fromBackups(step, asked);
     if (draft instanceof Draft.Ready(CtlJob job)) {
-      job.flag("writer", settings.uid());
-      job.flag(
-          "bump-from",
+      ClusterRecord record =
           StoreStates.read(
                   StoreStates.get(client, namespace, settings.naming().cluster()),
                   settings.uid(),
                   ClusterRecord.class)
-              .map(record -> record.origin().recovery())
-              .map(RecoveryRecord::highestRevision)
-              .orElseThrow());
+              .orElseThrow();
+      RecoveryRecord recovery = Objects.requireNonNull(record.origin().recovery());
+      job.flag("writer", settings.uid());
+      job.flag("bump-from", recovery.highestRevision());
+      // A Job reaches only one destination, so the leader tells what the schedule's would.
+      if (asked.accounts() != BootstrapSpec.Accounts.OLD
+          && !step.survivor().isEmpty()
+          && bypassesSchedule(asked)) {
+        job.connect(List.of(step.survivor()), asked.confirmClusterID());
+        job.flag("running-accounts", true);
+        record
+            .origin()
+            .latestData()
+            .map(RestoredData::ancestors)
+            .ifPresent(ancestors -> job.flag("ancestors", String.join(",", ancestors)));
+      }
     }
     return draft;
+  }
+
+  /// Whether a restore reads another destination than the one that the cluster is saved in.
+  private boolean bypassesSchedule(StoreOperationSpec.Restore asked) {
+    return Optional.ofNullable(asked.backupRef())
+        .map(ref -> backup(Objects.requireNonNull(ref.name())))
+        .map(backup -> backup.getSpec().destination())
+        .or(() -> Optional.ofNullable(asked.destination()))
+        .map(CtlJob::location)
+        .flatMap(from ->
+            schedules(client, settings.naming()).stream()
+                .findFirst()
+                .filter(each -> !CtlJob.location(each.getSpec().destination()).equals(from)))
+        .isPresent();
+  }
+
+  private @Nullable StoreBackup backup(String name) {
+    return client.resources(StoreBackup.class).inNamespace(namespace).withName(name).get();
   }
 
   /// The claim has the accounts of its time, and the schedule's backups have the present ones.

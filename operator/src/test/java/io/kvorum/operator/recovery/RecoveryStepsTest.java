@@ -246,6 +246,54 @@ final class RecoveryStepsTest {
         .containsExactly("demo-1 true", "demo-4 null");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "new, Newest, demo-1, true",
+    "old, Newest, demo-1, false",
+    "new, Old, demo-1, false",
+    "new, Newest, '', false"
+  })
+  void restoreInPlace_fromAnotherDestination_asksTheLeaderForItsUsers(
+      String scheduled, String accounts, String leader, boolean asks) throws InterruptedException {
+    has(
+        OURS + "storeoperations/op",
+        "spec: {restore: {confirmClusterID: a1, accounts: %s, %s}}".formatted(accounts, BUCKET));
+    has(
+        OURS + "storebackupschedules?limit=10",
+        """
+        items:
+          - {apiVersion: kvorum.io/v1beta1, kind: StoreBackupSchedule, metadata: {name: a}, spec: {clusterRef: {name: demo}, destination: {s3: {bucket: %s, prefix: prod}}}}
+        """
+            .formatted(scheduled));
+    var recovery =
+        new RecoveryRecord(
+            "u",
+            leader,
+            "a1",
+            "demo-4",
+            "p",
+            new RecoveryRecord.Shortfall(1, List.of()),
+            RecoveryRecord.Stage.COPYING,
+            null,
+            7,
+            null,
+            true);
+    server
+        .expect()
+        .get()
+        .withPath(OURS + "storestates/demo")
+        .andReturn(200, Demo.state(ClusterRecord.NONE.recovering(recovery)))
+        .always();
+    server.expect().post().withPath(JOBS).andReturn(201, "{\"metadata\":{}}").once();
+
+    new RecoverySteps(client, Demo.settings(""), new HashMap<>())
+        .create(new Step.CreateJob("demo-4", "https://p", leader, "op", false, List.of(), ""));
+
+    assertThat(arguments(podOfJob()))
+        .filteredOn(each -> each.matches("--(running-accounts=true|expect-cluster-id=a1)"))
+        .hasSize(asks ? 2 : 0);
+  }
+
   @Test
   void recovery_mayDoWithoutSavingAndRaising() throws InterruptedException {
     has(OURS + "storeoperations/op", "spec: {recoverQuorum: {savePolicy: Never, bumpRevision: 0}}");

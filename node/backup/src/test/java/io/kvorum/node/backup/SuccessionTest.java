@@ -128,6 +128,48 @@ final class SuccessionTest {
     assertThat(restore("d-1", "").users()).contains("tester");
   }
 
+  @Test
+  void runningStore_givesItsUsers_unlessItIsBehind() {
+    Cluster stale = production.restored("a", "home");
+    production.setUsers("alice", "mallory", "bob");
+    production.writeAndSave(Run.DELTA);
+    production.setUsers("alice");
+
+    ModelState restored = restoreFirstBeside(production);
+
+    assertThat(restored.users()).containsExactly("alice");
+    assertThat(restored.revision()).isEqualTo(first.revision());
+    assertThat(restoreFirstBeside(stale).users()).containsExactly("alice", "bob", "mallory");
+  }
+
+  @Test
+  void timeline_isContinuedByItsCluster_andByACopyOnlyAfterAMove() {
+    Cluster copy = production.restored("d", "another site");
+    assertThat(continues("a", new ArchiveWriter("adopted"))).isTrue();
+    assertThat(continues("b", production.writer())).as("after a restore in place").isTrue();
+    assertThat(continues("d", copy.writer())).isFalse();
+
+    copy.leaveFor(ELSEWHERE);
+    assertThat(continues("d", copy.writer())).isTrue();
+    assertThat(continues("e", new ArchiveWriter("began empty"))).isFalse();
+  }
+
+  private boolean continues(String clusterId, ArchiveWriter writer) {
+    try (WorkDirectory work = WorkDirectory.in(directory)) {
+      return new NewestAccounts(listing(), work, _ -> {}, _ -> {})
+          .isContinuedBy(listing().find("a-1").timeline(), clusterId, writer);
+    }
+  }
+
+  private ModelState restoreFirstBeside(Cluster running) {
+    Path file = directory.resolve("restored.db");
+    restoreFirst().write(file);
+    try (WorkDirectory work = WorkDirectory.in(directory)) {
+      return ModelState.read(
+          new NewestAccounts(listing(), work, _ -> {}, _ -> {}).takeFrom(running.store, file));
+    }
+  }
+
   /// The last release advised such a cluster to give up the real backups.
   @Test
   void usersNeverComeFromAStoreThatBeganEmpty() {

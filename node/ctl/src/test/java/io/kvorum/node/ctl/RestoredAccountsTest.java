@@ -18,7 +18,9 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -70,6 +72,27 @@ final class RestoredAccountsTest {
     save(false, 7);
     assertThat(CommandRun.of("restore", archive, "--revision=5", "--data-dir=" + next()).errors())
         .contains("has no user root", "--old-accounts");
+  }
+
+  @Test
+  void runningStoreThatCannotBeRead_stopsOnlyARestoreOfItsOwnPast() throws IOException {
+    save(true, 5, "mallory", "root");
+    String own = Objects.requireNonNull(Path.of(archive).toFile().list())[0];
+    Function<String, CommandRun> restoreBeside =
+        clusterId ->
+            CommandRun.of(
+                "restore",
+                archive,
+                "--running-accounts",
+                "--expect-cluster-id=" + clusterId,
+                "--endpoints=unix://" + directory.resolve("gone:0"),
+                "--dial-timeout=100ms",
+                "--command-timeout=100ms",
+                "--data-dir=" + next());
+
+    assertThat(restoreBeside.apply(own).errors())
+        .contains("the newest users and roles cannot be read", "--old-accounts");
+    assertThat(restoreBeside.apply("b2").exitCode()).isZero();
   }
 
   private String firstFullBackup() throws IOException {

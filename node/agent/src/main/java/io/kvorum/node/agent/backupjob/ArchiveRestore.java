@@ -37,6 +37,8 @@ final class ArchiveRestore {
                   "--cluster-id is the replaced cluster; check that it has the newest data"),
               FlagSpec.toggle(
                   "old-accounts", "take the users and roles back too; revoked access returns"),
+              FlagSpec.toggle(
+                  "running-accounts", "take the users of --endpoints, if SOURCE is its past"),
               FlagSpec.toggle("from-data-dir", "SOURCE is the data directory of a stopped member"),
               ArchiveFlags.EXPECT_CLUSTER_ID,
               FlagSpec.text("save-to", "", "with --from-data-dir: first save it in this archive"),
@@ -57,6 +59,7 @@ final class ArchiveRestore {
                   "",
                   "also save DATA-DIR.db for etcdutl, and move this directory aside"),
               ArchiveFlags.WRITER,
+              ArchiveFlags.ANCESTORS,
               ArchiveFlags.WORK_DIR)
           .withFlags(SecondClusterFlags.accessFlags("source-", "the source"))
           .withFlags(OfflineFlags.RESTORE)

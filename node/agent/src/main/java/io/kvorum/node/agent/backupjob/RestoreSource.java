@@ -93,8 +93,9 @@ sealed interface RestoreSource extends AutoCloseable {
       return new FromDataDirectory(run, local(source));
     }
     reject(run, List.of("save-to", "accounts-from"), "--from-data-dir");
-    if (!run.flags().values().isSet("save-first")) {
-      reject(run, List.of("expect-cluster-id"), "--from-data-dir or --save-first");
+    if (!run.flags().values().isSet("save-first") && !run.flags().values().on("running-accounts")) {
+      reject(
+          run, List.of("expect-cluster-id"), "--from-data-dir, --save-first or --running-accounts");
     }
     if (isInBucket(source) && source.endsWith(".db")) {
       reject(run, ARCHIVE_FLAGS, "an archive, not one object");

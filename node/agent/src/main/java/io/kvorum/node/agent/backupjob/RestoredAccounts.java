@@ -2,12 +2,16 @@ package io.kvorum.node.agent.backupjob;
 
 import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.backup.catalog.ArchiveListing;
+import io.kvorum.node.backup.catalog.ArchiveWriter;
 import io.kvorum.node.backup.catalog.Timeline;
 import io.kvorum.node.backup.destination.Destination;
 import io.kvorum.node.backup.destination.DestinationException;
 import io.kvorum.node.backup.restore.NewestAccounts;
+import io.kvorum.node.cli.flags.FlagValues;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -22,9 +26,33 @@ record RestoredAccounts(ArchiveRun run, ArchiveReport report) {
       Pattern.compile("(.+)/([0-9a-f]{1,16})(-\\d{1,6})?/full/\\d{8,18}-[^/]+\\.db");
 
   Path ofTimeline(Path file, ArchiveListing listing, Timeline own) {
-    return wantsOld()
-        ? file
-        : new NewestAccounts(listing, run.work(), run::progress, report::say).applyTo(file, own);
+    if (wantsOld()) {
+      return file;
+    }
+    var accounts = new NewestAccounts(listing, run.work(), run::progress, report::say);
+    Path saved = accounts.applyTo(file, own);
+    FlagValues values = run.flags().values();
+    var writer =
+        new ArchiveWriter(
+            values.text("writer"),
+            "",
+            ArchiveWriter.Purpose.UNSTATED,
+            values.list("ancestors"),
+            List.of(),
+            "");
+    if (!values.on("running-accounts")
+        || !accounts.isContinuedBy(own, run.flags().clusterId("expect-cluster-id"), writer)) {
+      return saved;
+    }
+    try (RemoteMember store = FollowerChoice.choose(run)) {
+      return accounts.takeFrom(store, saved);
+    } catch (ArchiveException e) {
+      throw e.reason() == ArchiveException.Reason.STORE_UNAVAILABLE
+          ? unreadable(e.reason(), e.text(), e)
+          : e;
+    } catch (IOException e) {
+      throw ArchiveException.of(saved, e);
+    }
   }
 
   /// A file is restored as it is, unless it still lies in its archive.
@@ -70,12 +98,16 @@ record RestoredAccounts(ArchiveRun run, ArchiveReport report) {
       var listing = new ArchiveListing(destination);
       return choice.apply(listing).map(own -> ofTimeline(file, listing, own)).orElse(file);
     } catch (DestinationException e) {
-      throw new ArchiveException(
-          ArchiveException.of(e).reason(),
-          "the newest users and roles cannot be read: %s; %s"
-              .formatted(e.getMessage(), NewestAccounts.WAY_OUT),
-          e);
+      throw unreadable(ArchiveException.of(e).reason(), String.valueOf(e.getMessage()), e);
     }
+  }
+
+  private static ArchiveException unreadable(
+      ArchiveException.Reason reason, String why, Exception cause) {
+    return new ArchiveException(
+        reason,
+        "the newest users and roles cannot be read: %s; %s".formatted(why, NewestAccounts.WAY_OUT),
+        cause);
   }
 
   private boolean wantsOld() {

@@ -4,13 +4,16 @@ import io.kvorum.node.backup.ArchiveException;
 import io.kvorum.node.backup.ArchiveException.Reason;
 import io.kvorum.node.backup.WorkDirectory;
 import io.kvorum.node.backup.catalog.ArchiveListing;
+import io.kvorum.node.backup.catalog.ArchiveWriter;
 import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.backup.catalog.BackupName;
 import io.kvorum.node.backup.catalog.Catalog;
+import io.kvorum.node.backup.catalog.Continuation;
 import io.kvorum.node.backup.catalog.Succession;
 import io.kvorum.node.backup.catalog.Timeline;
 import io.kvorum.node.backup.delta.DeltaChanges;
 import io.kvorum.node.backup.delta.DeltaReader;
+import io.kvorum.node.backup.save.LiveStore;
 import io.kvorum.node.core.kv.model.NewerFormatException;
 import io.kvorum.node.etcdformat.BackupContents;
 import io.kvorum.node.etcdformat.BackupFile;
@@ -29,6 +32,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /// Gives the data of a restore the users and roles of its cluster's newest backup, so that no
 /// access comes back that the archive knows to be revoked. A verification does not use it.
@@ -49,8 +53,41 @@ public record NewestAccounts(
   ///
   /// @param own the timeline that the file's data is of
   public Path applyTo(Path file, Timeline own) {
+    return checked(file, () -> apply(file, own));
+  }
+
+  /// Whether a running cluster has gone on from a timeline, and so knows later accounts. A cluster
+  /// that was only copied from it does not, unless the backups have moved.
+  public boolean isContinuedBy(Timeline own, String clusterId, ArchiveWriter writer) {
+    Timeline last = Succession.last(listing.ancestry(), own);
+    return (!writer.id().isEmpty() && last.writer().equals(writer.id()))
+        || last.clusterId().equals(clusterId)
+        || (Continuation.of(listing.catalog(last)).isPresent()
+            && writer.ancestors().stream().anyMatch(each -> each.startsWith(last.id() + "/")));
+  }
+
+  /// Like [#applyTo], with the accounts of a running store. One on old volumes may be behind.
+  public Path takeFrom(LiveStore store, Path file) {
+    progress.accept("reading the users and roles of the running store");
+    Path snapshot = work.newPath("running.db");
+    store.saveSnapshot(snapshot);
+    return checked(
+        file,
+        () -> {
+          LeasesAndAccounts found = read(snapshot);
+          WorkDirectory.remove(snapshot);
+          LeasesAndAccounts old = read(file);
+          long revision = found.authRevision().orElse(1L);
+          return old.authRevision().orElse(1L) > revision
+                  || old.accountsSha256().equals(found.accountsSha256())
+              ? file
+              : replace(file, old, found, revision, "the running store");
+        });
+  }
+
+  private static Path checked(Path file, Supplier<Path> step) {
     try {
-      return apply(file, own);
+      return step.get();
     } catch (DamagedBackupException | DamagedBoltException e) {
       throw new ArchiveException(Reason.DAMAGED, file + ": " + e.getMessage(), e);
     } catch (NewerFormatException e) {
@@ -73,17 +110,22 @@ public record NewestAccounts(
     }
     LeasesAndAccounts found = fetch(catalog, newest, wanted.accountsSha256());
     String uri = catalog.directory().uri(newest.dataObject());
-    notes.accept("The users and roles have changed since, and are those of " + uri);
+    return replace(file, old, found, wanted.authRevision(), uri);
+  }
+
+  private Path replace(
+      Path file, LeasesAndAccounts old, LeasesAndAccounts found, long authRevision, String source) {
+    notes.accept("The users and roles have changed since, and are those of " + source);
     if (old.isAuthEnabled() && !found.isAuthEnabled()) {
       if (!found.hasRoot()) {
         throw new ArchiveException(
             Reason.INVALID_ARGUMENT,
             "the data was protected by authentication, but %s has no user root, so nobody could manage the store; %s"
-                .formatted(uri, WAY_OUT));
+                .formatted(source, WAY_OUT));
       }
       notes.accept("Authentication was disabled later, but stays enabled for this data.");
     }
-    return write(file, old.withAccountsOf(found, wanted.authRevision()));
+    return write(file, old.withAccountsOf(found, authRevision));
   }
 
   /// Any intact backup with the same hash will do, and the smallest is the quickest.
