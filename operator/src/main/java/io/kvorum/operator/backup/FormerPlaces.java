@@ -3,9 +3,11 @@ package io.kvorum.operator.backup;
 import com.google.common.hash.Hashing;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kvorum.crds.BackupDestination;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreBackupSchedule;
+import io.kvorum.crds.StoreBackupScheduleSpec;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreState;
 import io.kvorum.operator.jobs.CtlJob;
@@ -89,16 +91,17 @@ final class FormerPlaces {
     if (!cluster.exists() || own.spec().paused() || (recorded.isEmpty() && !hasBackup)) {
       return false;
     }
-    BackupPlaces before =
-        recorded
-            .orElse(BackupPlaces.NONE)
-            .withOrigin(settings.restore(), cluster.source().restoredFrom());
-    BackupPlaces places =
-        (hasBackup
-                ? before.with(new BackupPlaces.Place(own.spec().destination(), own.spec().job()))
-                : before)
-            .seen(inUse, now);
+    var claims = new PlacesOnClaims(client, settings);
     try {
+      BackupPlaces before =
+          recorded
+              .orElseGet(() -> inherit(claims.locations(), own, inUse))
+              .withOrigin(settings.restore(), cluster.source().restoredFrom());
+      BackupPlaces places =
+          (hasBackup
+                  ? before.with(new BackupPlaces.Place(own.spec().destination(), own.spec().job()))
+                  : before)
+              .seen(inUse, now);
       before.places().stream()
           .filter(place -> place.leftAt() != null && inUse.contains(place.location()))
           .forEach(place -> new Jobs(client, schedule).delete(jobName(place)));
@@ -109,6 +112,7 @@ final class FormerPlaces {
           isBusy |= tell(place, own, now);
         }
       }
+      claims.write(recorded.orElseThrow());
       return isBusy;
     } catch (KubernetesClientException e) {
       LOG.warn(
@@ -118,6 +122,32 @@ final class FormerPlaces {
           ApiRejection.messageOf(e).orElseThrow(() -> e));
       return false;
     }
+  }
+
+  /// The places in which the volumes were saved before this cluster adopted them.
+  private BackupPlaces inherit(List<String> locations, ScheduleSettings own, Set<String> inUse) {
+    BackupPlaces places = BackupPlaces.NONE;
+    if (own.spec().purpose() == StoreBackupScheduleSpec.Purpose.DRILL) {
+      return places;
+    }
+    for (String location : locations) {
+      Optional<BackupDestination> reached =
+          PlacesOnClaims.reach(location, own.spec().destination());
+      if (reached.isPresent()) {
+        places =
+            places.with(
+                new BackupPlaces.Place(
+                    reached.orElseThrow(), own.spec().job(), 1, Instant.EPOCH, null));
+      } else if (!inUse.contains(location)) {
+        events.record(
+            schedule,
+            true,
+            Reason.BACKUPS_MOVED,
+            "the operator has no credentials for the former destination %s, so a restore from there would bring old data; tell it with ctl backup release --continued-at"
+                .formatted(location));
+      }
+    }
+    return places;
   }
 
   private boolean tell(BackupPlaces.Place place, ScheduleSettings own, Instant now) {

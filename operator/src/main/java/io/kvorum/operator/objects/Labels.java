@@ -43,6 +43,9 @@ public final class Labels {
   /// On a volume claim: the client TLS that its cluster keeps, as JSON. See [KeptAccess].
   public static final String CLIENT_TLS = "kvorum.io/client-tls";
 
+  /// On a volume claim: the places that hold backups of its data, one on each line.
+  public static final String BACKUP_PLACES = "kvorum.io/backup-places";
+
   /// On a volume claim: the namespace in which it was made. Its data names the members there.
   public static final String NAMESPACE = "kvorum.io/namespace";
 

@@ -2,6 +2,8 @@ package io.kvorum.operator.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaimBuilder;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.StoreBackup;
@@ -9,6 +11,7 @@ import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreState;
 import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.recovery.VolumeJobs;
 import java.time.Duration;
 import java.util.List;
@@ -61,6 +64,81 @@ final class FormerPlacesTest {
     assertThat(world.job().getSpec().toString())
         .contains("keys-of-old")
         .doesNotContain("keys-of-new");
+  }
+
+  @Test
+  void clusterThatAdoptsTheVolumes_tellsTheirFormerPlace_withItsOwnCredentials() {
+    installAgain(true);
+    schedule = schedule("nightly", "new");
+    finishBackup();
+
+    assertThat(world.arguments()).contains("s3://safe/old", "--continued-at=s3://safe/new");
+    assertThat(world.job().getSpec().toString()).contains("keys-of-new");
+    world.end(0, "{}");
+    assertNothingIsLeftToDo();
+
+    installAgain(true);
+    schedule = schedule("nightly", "new");
+    finishBackup();
+    assertNothingIsLeftToDo();
+  }
+
+  @Test
+  void clusterThatIgnoresTheVolumes_continuesNothing() {
+    installAgain(false);
+    schedule = schedule("nightly", "new");
+    finishBackup();
+    assertNothingIsLeftToDo();
+  }
+
+  @Test
+  void formerPlaceOfVolumes_atAnotherEndpoint_getsNoCredentials_andIsReported() {
+    installAgain(true);
+    schedule =
+        world.schedule(
+            "nightly",
+            "deltas: {mode: Disabled}, verification: {mode: Disabled}, destination: {s3: {bucket: safe, endpoint: 'https://minio'}}");
+    world.reconcile();
+    finishBackup();
+
+    assertThat(world.warnings())
+        .filteredOn(text -> text.contains("former destination s3://safe/old"))
+        .singleElement()
+        .asString()
+        .contains("ctl backup release");
+    assertNothingIsLeftToDo();
+  }
+
+  /// Uninstalls, which leaves only the claim, and creates the cluster again.
+  private void installAgain(boolean adopts) {
+    if (world.list(PersistentVolumeClaim.class).isEmpty()) {
+      world
+          .client
+          .resource(
+              new PersistentVolumeClaimBuilder()
+                  .withNewMetadata()
+                  .withName("demo-1")
+                  .addToLabels(Labels.CLUSTER, "demo")
+                  .addToLabels(Labels.CLUSTER_UID, clusterUid())
+                  .endMetadata()
+                  .build())
+          .create();
+      world.reconcile();
+    }
+    delete(schedule);
+    world.client.resources(StoreState.class).delete();
+    world.client.resources(StoreCluster.class).delete();
+    world.cluster("");
+    if (adopts) {
+      world.replace(
+          world.list(PersistentVolumeClaim.class).getFirst(),
+          "/metadata/labels/kvorum.io~1cluster-uid",
+          '"' + clusterUid() + '"');
+    }
+  }
+
+  private String clusterUid() {
+    return world.list(StoreCluster.class).getFirst().getMetadata().getUid();
   }
 
   @Test
