@@ -59,12 +59,8 @@ final class StoreStatesTest {
             9,
             FAILURE,
             false);
-    var restore =
-        new RestoreRecord(
-            "demo-1",
-            "hash",
-            new RestoreRecord.Failure("j", Reason.DAMAGED, "x.db", 2, TIME),
-            data);
+    var damage = new RestoreRecord.Failure("j", Reason.DAMAGED, "x.db", 2, TIME);
+    var restore = new RestoreRecord("demo-1", "hash", damage, data);
     assertStored(
         "cluster",
         new ClusterRecord(
@@ -95,7 +91,7 @@ final class StoreStatesTest {
                     "nothing: /b was empty",
                     TIME,
                     true,
-                    new SourceRecord.Attempt("hash", restore.failure(), List.of("demo-1")))),
+                    new SourceRecord.Attempt("hash", damage, List.of("demo-1")))),
             new ClusterRecord.LastSeen(
                 3,
                 true,
