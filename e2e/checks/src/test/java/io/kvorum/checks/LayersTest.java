@@ -70,6 +70,7 @@ final class LayersTest {
           "ScheduleReconciler",
           "BackupObjects",
           "FormerPlaces",
+          "PlacesOnClaims",
           "AccountCalls",
           "UserSecret",
           "UserStatuses",

@@ -166,7 +166,8 @@ final class SuccessionTest {
     restoreFirst().write(file);
     try (WorkDirectory work = WorkDirectory.in(directory)) {
       return ModelState.read(
-          new NewestAccounts(listing(), work, _ -> {}, _ -> {}).takeFrom(running.store, file));
+          new NewestAccounts(listing(), work, _ -> {}, _ -> {})
+              .takeFrom(running.store::saveSnapshot, file));
     }
   }
 

@@ -45,7 +45,7 @@ record RestoredAccounts(ArchiveRun run, ArchiveReport report) {
       return saved;
     }
     try (RemoteMember store = FollowerChoice.choose(run)) {
-      return accounts.takeFrom(store, saved);
+      return accounts.takeFrom(store::saveSnapshot, saved);
     } catch (ArchiveException e) {
       throw e.reason() == ArchiveException.Reason.STORE_UNAVAILABLE
           ? unreadable(e.reason(), e.text(), e)

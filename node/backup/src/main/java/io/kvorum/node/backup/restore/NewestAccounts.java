@@ -13,7 +13,6 @@ import io.kvorum.node.backup.catalog.Succession;
 import io.kvorum.node.backup.catalog.Timeline;
 import io.kvorum.node.backup.delta.DeltaChanges;
 import io.kvorum.node.backup.delta.DeltaReader;
-import io.kvorum.node.backup.save.LiveStore;
 import io.kvorum.node.core.kv.model.NewerFormatException;
 import io.kvorum.node.etcdformat.BackupContents;
 import io.kvorum.node.etcdformat.BackupFile;
@@ -67,10 +66,10 @@ public record NewestAccounts(
   }
 
   /// Like [#applyTo], with the accounts of a running store. One on old volumes may be behind.
-  public Path takeFrom(LiveStore store, Path file) {
+  public Path takeFrom(Consumer<Path> saveSnapshot, Path file) {
     progress.accept("reading the users and roles of the running store");
     Path snapshot = work.newPath("running.db");
-    store.saveSnapshot(snapshot);
+    saveSnapshot.accept(snapshot);
     return checked(
         file,
         () -> {
