@@ -481,6 +481,10 @@ spec:
                 description: Time of that revision.
                 format: date-time
                 type: string
+              otherTimelines:
+                description: True if the warning names other timelines that matter
+                  for a restore.
+                type: boolean
               phase:
                 description: Succeeded and Failed are final.
                 enum:

@@ -51,13 +51,15 @@ public record StoreBackupStatus(
     @JsonPropertyDescription(
             "Which other timelines in the destination may be the newest, and how to choose.")
         @Nullable String fork,
+    @JsonPropertyDescription("True if the warning names other timelines that matter for a restore.")
+        @Nullable Boolean otherTimelines,
     @JsonPropertyDescription(
             "True if the status was lost, and this one comes from the annotation kvorum.io/saved-status. Whoever may edit the StoreBackup can write that, so no schedule counts this result.")
         @Nullable Boolean unconfirmed) {
   public static final StoreBackupStatus EMPTY =
       new StoreBackupStatus(
           null, null, null, null, null, null, null, null, null, null, null, null, null, null, null,
-          null, null, null, null, null, null);
+          null, null, null, null, null, null, null);
 
   /// What a backup holds.
   public enum Saved implements ApiName {
@@ -108,6 +110,7 @@ public record StoreBackupStatus(
         warning,
         timeline,
         fork,
+        otherTimelines,
         isUnconfirmed);
   }
 }

@@ -107,8 +107,7 @@ public final class ScheduleStatusBuilder {
   /// Other timelines that are no fault of this schedule, but matter before a disaster comes.
   private static Optional<Finding> otherTimelines(StoreBackupStatus newest) {
     return Optional.ofNullable(newest.warning())
-        .filter(
-            text -> text.contains("a restore will ask") || text.contains("no client has written"))
+        .filter(_ -> Boolean.TRUE.equals(newest.otherTimelines()))
         .map(text -> new Finding(Reason.FORKED, text));
   }
 

@@ -10,6 +10,7 @@ import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupSchedule;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// A schedule and the objects that it makes.
@@ -215,6 +217,23 @@ final class ScheduleReconcilerTest {
 
     assertThat(world.ready(schedule)).endsWith("; retention did not finish");
     assertThat(world.warnings()).anyMatch(each -> each.matches("Gap: .*8.gz is missing"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, any words", "false, cannot delete /a restore will ask/7.db"})
+  void warningOfABackup_isTheSchedules_ifItIsAboutOtherTimelines(boolean isAbout, String text) {
+    StoreBackupSchedule schedule = afterFirstBackup(UNVERIFIED);
+    world.later = Duration.ofDays(5 * 366);
+    world.reconcile();
+    world.end(
+        0,
+        "{\"clusterID\": \"c1\", \"revision\": 9, \"warning\": \"%s\", \"otherTimelines\": %b}"
+            .formatted(text, isAbout));
+
+    assertThat(world.client.resource(schedule).get().getStatus().warnings())
+        .filteredOn(each -> each.reason() == Reason.FORKED)
+        .map(Finding::message)
+        .isEqualTo(isAbout ? List.of(text) : List.of());
   }
 
   @Test

@@ -187,6 +187,7 @@ final class ScheduleSimulation {
               warning,
               clusterId + "-1",
               fork,
+              warning != null,
               null);
     }
     return new Run(run.name(), run.spec(), result.in(phase, conditions.list(), null, null));

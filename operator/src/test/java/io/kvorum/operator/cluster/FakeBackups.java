@@ -307,6 +307,7 @@ final class FakeBackups {
             null,
             cluster.timeline,
             cluster.forks.isEmpty() ? null : cluster.forks.toString(),
+            null,
             null));
   }
 }

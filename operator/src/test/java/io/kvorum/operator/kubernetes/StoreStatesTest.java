@@ -158,6 +158,7 @@ final class StoreStatesTest {
             "a warning",
             "c1-1",
             "a fork",
+            true,
             null);
     var served = new ScheduleState.LastRun(TIME, null);
     assertStored(

@@ -181,6 +181,9 @@ public final class BackupCommands {
     report.warn(outcome.warnings());
     report.put("timeline", outcome.timeline());
     report.put("fork", outcome.fork());
+    if (outcome.otherTimelines()) {
+      report.json().put("otherTimelines", true);
+    }
     if (!outcome.fork().isEmpty()) {
       report.say("The archive has forked: " + outcome.fork());
     }

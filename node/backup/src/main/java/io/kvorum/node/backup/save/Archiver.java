@@ -131,6 +131,7 @@ public record Archiver(
         ArchiveSummary.of(after),
         directory.timeline(),
         advice.fork(),
+        advice.concernsRestores(),
         warnings);
   }
 

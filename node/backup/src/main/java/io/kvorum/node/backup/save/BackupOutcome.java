@@ -11,6 +11,7 @@ import java.util.List;
 /// @param unchanged whether the store had not changed since that backup, so none was made
 /// @param gap why the chain could not be continued, or empty
 /// @param fork which other timelines may be the newest and how to choose, or empty
+/// @param otherTimelines whether a warning names other timelines that matter for a restore
 public record BackupOutcome(
     BackupManifest backup,
     String uri,
@@ -19,4 +20,5 @@ public record BackupOutcome(
     ArchiveSummary archive,
     String timeline,
     String fork,
+    boolean otherTimelines,
     List<String> warnings) {}

@@ -22,10 +22,19 @@ record TimelineAdvice(Ancestry all, Timeline own) {
         .formatted(own.id(), Ancestry.describe(forks), supersede(all.rivals(own)));
   }
 
+  /// Whether one of the [#warnings] matters for a restore, and not only for retention.
+  boolean concernsRestores() {
+    return isEmptyBesideOthers() || !all.branches(own).isEmpty();
+  }
+
+  /// They may be another cluster's, or this one's from before it got another name.
+  private boolean isEmptyBesideOthers() {
+    return all.isEmpty(own) && !own.isDrill() && fork().isEmpty() && !all.candidates().isEmpty();
+  }
+
   List<String> warnings() {
     var warnings = new ArrayList<String>();
-    // They may be another cluster's, or this one's from before it got another name.
-    if (all.isEmpty(own) && !own.isDrill() && fork().isEmpty() && !all.candidates().isEmpty()) {
+    if (isEmptyBesideOthers()) {
       warnings.add(emptyBeside(all.candidates()));
     }
     List<Timeline> presumed = all.presumedGone(own);
