@@ -17,6 +17,7 @@ import io.kvorum.operator.kubernetes.ApiRejection;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.kubernetes.Pages;
 import io.kvorum.operator.kubernetes.Trimming;
+import io.kvorum.operator.model.AccountsRecord;
 import io.kvorum.operator.model.BuiltInUser;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.Naming;
@@ -436,8 +437,8 @@ public final class ClusterAccounts {
     }
   }
 
-  /// Performs steps for one time slice, and returns whether more are due. Before the first change
-  /// it takes the exclusive lock, and decides again.
+  /// Performs steps for one time slice, and returns whether more are due. Before the first change,
+  /// or a new agreement, it takes the exclusive lock, and decides again.
   private boolean takeSteps(
       Session current,
       List<StoreUser> cached,
@@ -454,7 +455,22 @@ public final class ClusterAccounts {
         applied = settings.spec().auth();
         finding = report.finding();
       }
-      if (rejection == null && next.first() != null && perform(next.first(), executor)) {
+      Step first = rejection == null ? next.first() : null;
+      if (first instanceof Step.UpdateClusterState save && agreesAnew(save.clusterRecord())) {
+        if (!lock.isWriteLockedByCurrentThread()) {
+          if (!lock.writeLock().tryLock(LOCK_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
+            return true;
+          }
+          continue;
+        }
+        // The users' loops must go by it at once, even if the answer is lost.
+        ClusterRecord before = record;
+        record = save.clusterRecord();
+        if (perform(save, executor)) {
+          return true;
+        }
+        record = before;
+      } else if (first != null && perform(first, executor)) {
         return true;
       }
       switch (next.step()) {
@@ -481,6 +497,12 @@ public final class ClusterAccounts {
         }
       }
     }
+  }
+
+  /// Whether a record gets a hash, which must not miss an account that a user's loop is adding.
+  private boolean agreesAnew(ClusterRecord next) {
+    String agreed = AccountsRecord.of(next).agreed();
+    return agreed != null && !agreed.equals(AccountsRecord.of(record).agreed());
   }
 
   /// @param first the step of the cluster that comes before the one for the accounts

@@ -439,6 +439,34 @@ final class UserStatusesTest {
         .contains("CloseMember for demo-", "webhook");
   }
 
+  /// If it were deleted during an outage, the hash would be the recorded one again, and the members
+  /// would come back open, with its account.
+  @ParameterizedTest(name = "saved: {0}")
+  @ValueSource(booleans = {true, false})
+  void userThatComesWhileAnAgreementIsSaved_getsNoAccountUnderIt(boolean isSaved) {
+    pass();
+    var saves = new ArrayList<Step.UpdateClusterState>();
+    for (int slices = 0; slices < 5 && saves.isEmpty(); slices++) {
+      var _ =
+          cluster.sync(
+              List.of(app().get()),
+              List.of(),
+              step -> {
+                saves.add((Step.UpdateClusterState) step);
+                return isSaved ? new StepOutcome.Applied() : new StepOutcome.Rejected("no");
+              });
+    }
+    assertThat(AccountsRecord.of(saves.getFirst().clusterRecord()).agreed()).isNotNull();
+
+    var late = new StoreUser();
+    late.getMetadata().setName("late");
+    late.getMetadata().setNamespace("default");
+    late.setSpec(app().get().getSpec());
+    var _ = reconciler.pass(client.resource(late).create(), List.of());
+
+    assertThat(passwords.containsKey("late")).isEqualTo(!isSaved);
+  }
+
   @Test
   void timeInWhichTheOperatorCouldNotWork_costsNoUser() {
     var leader = new MemberEndpoint("127.0.0.1", member.getPort(), "demo-1", null);
