@@ -22,9 +22,10 @@ import org.jspecify.annotations.Nullable;
 /// backup elsewhere, because until then its own data is the newest.
 ///
 /// @param hasOrigin whether the place that the cluster was restored from has been added
-public record BackupPlaces(List<Place> places, boolean hasOrigin) {
+/// @param dropped the locations that have been told, or given up, and not been saved to since
+public record BackupPlaces(List<Place> places, boolean hasOrigin, List<String> dropped) {
 
-  public static final BackupPlaces NONE = new BackupPlaces(List.of(), false);
+  public static final BackupPlaces NONE = new BackupPlaces(List.of(), false, List.of());
 
   private static final Duration RETRY = Duration.ofMinutes(15);
 
@@ -86,17 +87,29 @@ public record BackupPlaces(List<Place> places, boolean hasOrigin) {
                 .map(each -> each.location().equals(place.location()) ? place : each)
                 .toList()
             : Stream.concat(places.stream(), Stream.of(place)).toList(),
-        hasOrigin);
+        hasOrigin,
+        dropped.stream().filter(each -> !each.equals(place.location())).toList());
+  }
+
+  /// Adds the place of a paused schedule, unless it is known. Nothing is saved there, so it must be
+  /// told only once.
+  BackupPlaces withPaused(Place place) {
+    return has(place) || dropped.contains(place.location()) ? this : with(place);
   }
 
   private boolean has(Place place) {
-    return places.stream().anyMatch(each -> each.location().equals(place.location()));
+    return at(place.location()).isPresent();
+  }
+
+  Optional<Place> at(String location) {
+    return places.stream().filter(each -> each.location().equals(location)).findFirst();
   }
 
   public BackupPlaces without(Place place) {
     return new BackupPlaces(
         places.stream().filter(each -> !each.location().equals(place.location())).toList(),
-        hasOrigin);
+        hasOrigin,
+        Stream.concat(dropped.stream(), Stream.of(place.location())).toList());
   }
 
   /// Notes which places are left.
@@ -105,7 +118,8 @@ public record BackupPlaces(List<Place> places, boolean hasOrigin) {
   public BackupPlaces seen(Set<String> inUse, Instant now) {
     return new BackupPlaces(
         places.stream().map(each -> each.seen(inUse.contains(each.location()), now)).toList(),
-        hasOrigin);
+        hasOrigin,
+        dropped);
   }
 
   /// Adds the place that the cluster was restored from, once. A cluster that began empty may be
@@ -123,7 +137,8 @@ public record BackupPlaces(List<Place> places, boolean hasOrigin) {
         .map(each -> Long.parseLong(each.substring(each.lastIndexOf('/') + 1)))
         .min(Comparator.naturalOrder())
         .map(start -> new Place(destination, restore.job(), start, Instant.EPOCH, null))
-        .map(origin -> new BackupPlaces(has(origin) ? places : with(origin).places, true))
+        .map(origin -> has(origin) ? this : with(origin))
+        .map(added -> new BackupPlaces(added.places, true, added.dropped))
         .orElse(this);
   }
 

@@ -1,9 +1,9 @@
 package io.kvorum.operator.backup;
 
 import com.google.common.hash.Hashing;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.kvorum.crds.BackupDestination;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreBackupSchedule;
@@ -86,30 +86,37 @@ final class FormerPlaces {
   /// Returns whether a Job is under way.
   ///
   /// @param inUse the locations of the cluster's schedules that are not paused
-  boolean advance(ScheduleSettings own, ScheduleState memory, Set<String> inUse, Instant now) {
-    boolean hasBackup = memory.coverage().isAt(own.location());
-    if (!cluster.exists() || own.spec().paused() || (recorded.isEmpty() && !hasBackup)) {
+  boolean advance(
+      ScheduleSettings own, ScheduleState memory, Set<String> inUse, ObservedSchedule observed) {
+    Instant now = observed.now();
+    boolean isPaused = own.spec().paused();
+    boolean hasBackup =
+        memory.coverage().isAt(own.location()) || (isPaused && observed.hasSavedIn(own.location()));
+    // A cluster without an ID may not have adopted its volumes yet.
+    boolean mayBegin = hasBackup && !cluster.source().clusterId().isEmpty();
+    if (!cluster.exists() || (isPaused && !hasBackup) || (recorded.isEmpty() && !mayBegin)) {
       return false;
     }
-    var claims = new PlacesOnClaims(client, settings);
     try {
+      var claims = new PlacesOnClaims(client, settings);
       BackupPlaces before =
           recorded
               .orElseGet(() -> inherit(claims.locations(), own, inUse))
               .withOrigin(settings.restore(), cluster.source().restoredFrom());
-      BackupPlaces places =
-          (hasBackup
-                  ? before.with(new BackupPlaces.Place(own.spec().destination(), own.spec().job()))
-                  : before)
-              .seen(inUse, now);
+      var here = new BackupPlaces.Place(own.spec().destination(), own.spec().job());
+      BackupPlaces places = before;
+      if (hasBackup) {
+        places = isPaused ? before.withPaused(here) : before.with(here);
+      }
+      places = places.seen(inUse, now);
       before.places().stream()
           .filter(place -> place.leftAt() != null && inUse.contains(place.location()))
           .forEach(place -> new Jobs(client, schedule).delete(jobName(place)));
-      save(places);
+      save(places, claims);
       boolean isBusy = false;
-      if (cluster.source().obstacle() == null) {
+      if (!isPaused && cluster.source().obstacle() == null) {
         for (BackupPlaces.Place place : places.due(memory, now)) {
-          isBusy |= tell(place, own, now);
+          isBusy |= tell(place, own, claims, now);
         }
       }
       claims.write(recorded.orElseThrow());
@@ -124,20 +131,26 @@ final class FormerPlaces {
     }
   }
 
-  /// The places in which the volumes were saved before this cluster adopted them.
+  /// The places in which the volumes were saved before this cluster adopted them. One in another
+  /// service is reached as the former cluster's record says.
   private BackupPlaces inherit(List<String> locations, ScheduleSettings own, Set<String> inUse) {
     BackupPlaces places = BackupPlaces.NONE;
     if (own.spec().purpose() == StoreBackupScheduleSpec.Purpose.DRILL) {
       return places;
     }
+    BackupPlaces former =
+        Optional.ofNullable(state)
+            .flatMap(left -> StoreStates.read(left, left.getSpec().ownerUID(), BackupPlaces.class))
+            .orElse(BackupPlaces.NONE);
     for (String location : locations) {
-      Optional<BackupDestination> reached =
-          PlacesOnClaims.reach(location, own.spec().destination());
+      Optional<BackupPlaces.Place> reached =
+          PlacesOnClaims.reach(location, own.spec().destination())
+              .map(destination -> new BackupPlaces.Place(destination, own.spec().job()))
+              .or(() -> former.at(location))
+              .map(each ->
+                  new BackupPlaces.Place(each.destination(), each.job(), 1, Instant.EPOCH, null));
       if (reached.isPresent()) {
-        places =
-            places.with(
-                new BackupPlaces.Place(
-                    reached.orElseThrow(), own.spec().job(), 1, Instant.EPOCH, null));
+        places = places.with(reached.orElseThrow());
       } else if (!inUse.contains(location)) {
         events.record(
             schedule,
@@ -150,7 +163,8 @@ final class FormerPlaces {
     return places;
   }
 
-  private boolean tell(BackupPlaces.Place place, ScheduleSettings own, Instant now) {
+  private boolean tell(
+      BackupPlaces.Place place, ScheduleSettings own, PlacesOnClaims claims, Instant now) {
     var jobs = new Jobs(client, schedule);
     JobState job = jobs.state(jobName(place), now);
     Optional<String> failure =
@@ -164,7 +178,9 @@ final class FormerPlaces {
     }
     BackupPlaces places = recorded.orElseThrow();
     Optional<BackupPlaces.Place> failed = failure.map(why -> place.failed(why, now));
-    save(failed.filter(each -> !each.isHopeless()).map(places::with).orElse(places.without(place)));
+    save(
+        failed.filter(each -> !each.isHopeless()).map(places::with).orElse(places.without(place)),
+        claims);
     failed
         .filter(BackupPlaces.Place::isHopeless)
         .map(each -> problem(each, "the operator takes it for gone, and has given up"))
@@ -187,18 +203,21 @@ final class FormerPlaces {
     return CtlJob.name(schedule, "move" + hash.substring(0, HASH_LENGTH));
   }
 
-  private void save(BackupPlaces places) {
-    if (!recorded.equals(Optional.of(places))) {
-      var owner = new StoreCluster();
-      owner.getMetadata().setName(settings.naming().cluster());
-      owner.getMetadata().setNamespace(settings.naming().namespace());
-      owner.getMetadata().setUid(settings.uid());
-      state =
-          StoreStates.write(
-              client,
-              state,
-              BackupObjects.metadata(owner, stateName, Map.of(), cluster.inherited()),
-              places);
+  /// The claims own the record too, so it stays for a cluster that adopts them.
+  private void save(BackupPlaces places, PlacesOnClaims claims) {
+    var owner = new StoreCluster();
+    owner.getMetadata().setName(settings.naming().cluster());
+    owner.getMetadata().setNamespace(settings.naming().namespace());
+    owner.getMetadata().setUid(settings.uid());
+    ObjectMeta metadata =
+        BackupObjects.metadata(owner, stateName, Map.of(), cluster.inherited())
+            .edit()
+            .addAllToOwnerReferences(claims.references())
+            .build();
+    if (state == null
+        || !recorded.equals(Optional.of(places))
+        || !state.getMetadata().getOwnerReferences().containsAll(claims.references())) {
+      state = StoreStates.write(client, state, metadata, places);
       recorded = Optional.of(places);
     }
   }

@@ -7,6 +7,7 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StoreBackupSpec;
 import io.kvorum.crds.StoreBackupStatus;
+import io.kvorum.operator.jobs.CtlJob;
 import io.kvorum.operator.kubernetes.ConditionList;
 import java.time.Instant;
 import java.util.List;
@@ -41,6 +42,13 @@ public record ObservedSchedule(
       return ConditionList.finding(status.conditions(), ConditionType.READY)
           .orElse(new Finding(Reason.QUEUED, "it has no status yet"));
     }
+  }
+
+  /// Whether one of the runs has saved a backup there, under any cluster ID.
+  boolean hasSavedIn(String location) {
+    return runs.stream()
+        .filter(run -> run.phase() == RunPhase.SUCCEEDED)
+        .anyMatch(run -> CtlJob.location(run.spec().destination()).equals(location));
   }
 
   Optional<Run> run(String name) {

@@ -1,5 +1,6 @@
 package io.kvorum.operator.backup;
 
+import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
@@ -20,16 +21,40 @@ import org.jspecify.annotations.Nullable;
 /// Notes the locations of a cluster's [BackupPlaces] on its volume claims, which outlive it. So a
 /// cluster that adopts them can tell those places where the backups continue.
 ///
-/// Others may write to a claim. So a note chooses no credentials, no endpoint and no Pod.
-record PlacesOnClaims(KubernetesClient client, ClusterSettings settings) {
+/// Others may write to a claim. So a note chooses no credentials, no endpoint and no Pod. Those are
+/// only in the record, which others may not write.
+final class PlacesOnClaims {
 
   /// The bucket, container or claim of a location, and the path in it.
   private static final Pattern LOCATION =
       Pattern.compile(
           "(?:s3://|gs://|azure://\\w+/|/mnt/claims/)(\\w[\\w.-]*)(?:/(\\w[\\w.=-]*(?:/\\w[\\w.=-]*)*+))?(?: at .*)?");
 
+  private final KubernetesClient client;
+  private final List<PersistentVolumeClaim> claims;
+
+  PlacesOnClaims(KubernetesClient client, ClusterSettings settings) {
+    this.client = client;
+    claims =
+        Pages.list(
+                client
+                    .persistentVolumeClaims()
+                    .inNamespace(settings.naming().namespace())
+                    .withLabel(Labels.CLUSTER_UID, settings.uid()))
+            .filter(claim -> Labels.hasClusterLabels(settings, claim))
+            .toList();
+  }
+
+  /// The references that keep an object for as long as one of the claims exists.
+  List<OwnerReference> references() {
+    return claims.stream()
+        .filter(claim -> !claim.isMarkedForDeletion())
+        .map(claim -> CtlJob.reference(claim).edit().withController(false).build())
+        .toList();
+  }
+
   List<String> locations() {
-    return claims().stream().flatMap(claim -> note(claim).lines()).distinct().toList();
+    return claims.stream().flatMap(claim -> note(claim).lines()).distinct().toList();
   }
 
   void write(BackupPlaces places) {
@@ -37,7 +62,7 @@ record PlacesOnClaims(KubernetesClient client, ClusterSettings settings) {
         places.places().stream()
             .map(BackupPlaces.Place::location)
             .collect(Collectors.joining("\n"));
-    for (PersistentVolumeClaim claim : claims()) {
+    for (PersistentVolumeClaim claim : claims) {
       if (!note(claim).equals(wanted)) {
         Map<String, Object> metadata =
             Map.of(
@@ -45,7 +70,7 @@ record PlacesOnClaims(KubernetesClient client, ClusterSettings settings) {
                 "annotations", Map.of(Labels.BACKUP_PLACES, wanted));
         client
             .persistentVolumeClaims()
-            .inNamespace(settings.naming().namespace())
+            .inNamespace(claim.getMetadata().getNamespace())
             .withName(claim.getMetadata().getName())
             .patch(
                 KubernetesClients.patch(PatchType.JSON_MERGE),
@@ -88,16 +113,6 @@ record PlacesOnClaims(KubernetesClient client, ClusterSettings settings) {
             ? null
             : new BackupDestination.Gcs(top, path, gcs.endpoint(), gcs.credentialsSecretRef()),
         from.volume() == null ? null : new BackupDestination.Claim(top, path));
-  }
-
-  private List<PersistentVolumeClaim> claims() {
-    return Pages.list(
-            client
-                .persistentVolumeClaims()
-                .inNamespace(settings.naming().namespace())
-                .withLabel(Labels.CLUSTER_UID, settings.uid()))
-        .filter(claim -> Labels.hasClusterLabels(settings, claim))
-        .toList();
   }
 
   private static String note(PersistentVolumeClaim claim) {

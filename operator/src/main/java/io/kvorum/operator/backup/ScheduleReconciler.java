@@ -190,7 +190,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
             .filter(each -> !Boolean.TRUE.equals(each.getSpec().paused()))
             .map(each -> CtlJob.location(each.getSpec().destination()))
             .collect(Collectors.toSet());
-    boolean awaitsJob = places.advance(settings, decision.memory(), inUse, observed.now());
+    boolean awaitsJob = places.advance(settings, decision.memory(), inUse, observed);
     Duration poll =
         observed.source().obstacle() == null && !awaitsJob ? POLL_INTERVAL : WHILE_WAITING;
     return Stream.concat(

@@ -19,11 +19,15 @@ import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// A destination learns where the backups continue, however the cluster has left it.
 final class FormerPlacesTest {
   private static final String DENIED =
       "{\"error\": {\"reason\": \"AccessDenied\", \"message\": \"no\"}}";
+
+  private static final String AT_MINIO = "s3: {bucket: safe, endpoint: 'https://minio'}";
 
   private final BackupWorld world = new BackupWorld();
   private StoreBackupSchedule schedule;
@@ -91,15 +95,23 @@ final class FormerPlacesTest {
     assertNothingIsLeftToDo();
   }
 
-  @Test
-  void formerPlaceOfVolumes_atAnotherEndpoint_getsNoCredentials_andIsReported() {
+  @ParameterizedTest
+  @ValueSource(strings = {AT_MINIO, "gcs: {bucket: safe}"})
+  void formerPlaceOfVolumes_inAnotherService_isTold_withItsOwnCredentials(String destination) {
     installAgain(true);
-    schedule =
-        world.schedule(
-            "nightly",
-            "deltas: {mode: Disabled}, verification: {mode: Disabled}, destination: {s3: {bucket: safe, endpoint: 'https://minio'}}");
-    world.reconcile();
-    finishBackup();
+    saveTo(destination);
+
+    assertThat(world.arguments()).startsWith("backup", "release", "s3://safe/old");
+    assertThat(world.job().getSpec().toString()).contains("keys-of-old");
+    world.end(0, "{}");
+    assertNothingIsLeftToDo();
+  }
+
+  @Test
+  void formerPlaceOfVolumes_inAnotherService_whoseRecordIsLost_isReported() {
+    installAgain(true);
+    world.client.resources(StoreState.class).delete();
+    saveTo(AT_MINIO);
 
     assertThat(world.warnings())
         .filteredOn(text -> text.contains("former destination s3://safe/old"))
@@ -109,7 +121,17 @@ final class FormerPlacesTest {
     assertNothingIsLeftToDo();
   }
 
-  /// Uninstalls, which leaves only the claim, and creates the cluster again.
+  private void saveTo(String destination) {
+    schedule =
+        world.schedule(
+            "nightly",
+            "deltas: {mode: Disabled}, verification: {mode: Disabled}, destination: {%s}"
+                .formatted(destination));
+    world.reconcile();
+    finishBackup();
+  }
+
+  /// Uninstalls, which leaves only the claim and what it owns, and creates the cluster again.
   private void installAgain(boolean adopts) {
     if (world.list(PersistentVolumeClaim.class).isEmpty()) {
       world
@@ -126,14 +148,14 @@ final class FormerPlacesTest {
       world.reconcile();
     }
     delete(schedule);
-    world.client.resources(StoreState.class).delete();
+    PersistentVolumeClaim claim = world.list(PersistentVolumeClaim.class).getFirst();
+    world.list(StoreState.class).stream()
+        .filter(state -> !state.hasOwnerReferenceFor(claim))
+        .forEach(state -> world.client.resource(state).delete());
     world.client.resources(StoreCluster.class).delete();
     world.cluster("");
     if (adopts) {
-      world.replace(
-          world.list(PersistentVolumeClaim.class).getFirst(),
-          "/metadata/labels/kvorum.io~1cluster-uid",
-          '"' + clusterUid() + '"');
+      world.replace(claim, "/metadata/labels/kvorum.io~1cluster-uid", '"' + clusterUid() + '"');
     }
   }
 
@@ -222,6 +244,34 @@ final class FormerPlacesTest {
         .map(each -> each.getMetadata().getName())
         .containsExactly("other", "nightly");
     world.end(0, "{}");
+    assertNothingIsLeftToDo();
+  }
+
+  /// 0.1.0 kept no record of the places.
+  @ParameterizedTest(name = "restored meanwhile: {0}")
+  @ValueSource(booleans = {false, true})
+  void placeOfAScheduleThatWasPausedBeforeTheRecord_isToldOnce(boolean isRestored) {
+    world.add(schedule, "/spec/paused", "true");
+    if (isRestored) {
+      world.replace(world.list(StoreCluster.class).getFirst(), "/status/clusterID", "\"c2\"");
+    }
+    world.client.resources(StoreState.class).withName("demo.destinations").delete();
+    assertNothingIsLeftToDo();
+    schedule("other", "new");
+    world.end(0, BackupWorld.RESULT.replace("c1", isRestored ? "c2" : "c1"));
+
+    assertThat(world.arguments()).contains("s3://safe/old", "--continued-at=s3://safe/new");
+    world.end(0, "{}");
+    assertNothingIsLeftToDo();
+  }
+
+  @Test
+  void pausedScheduleThatHasNeverSaved_leavesNoPlace() {
+    world.schedule("idle", "paused: true, destination: {s3: {bucket: unused}}");
+    world.reconcile();
+    world.later = Duration.ofDays(5 * 366);
+    world.reconcile();
+    finishBackup();
     assertNothingIsLeftToDo();
   }
 
