@@ -104,7 +104,7 @@ final class BucketObjects implements Destination {
             false,
             timeline.contents().isWritten() ? List.of("a write") : List.of(),
             null),
-        new BackupManifest.Origin(timeline.clusterId(), "", "", 0, List.of(), null),
+        new BackupManifest.Origin(timeline.clusterId(), "", "", 0, List.of(), null, null),
         new BackupManifest.Labels(FakeBucket.OWNER, ""),
         new BackupManifest.Notes(1, timeline.contents().lastChange()),
         null,

@@ -193,7 +193,7 @@ final class ArchiveCommandsIT {
   }
 
   @Test
-  void etcdOnAnOldVolume_losesNoBackup_butOneThatRunsOnDoes() throws Exception {
+  void etcdOnAnOldVolume_isAFork_butOneThatRestartsIsNot() throws Exception {
     String uri = directory.resolve("archive").toString();
     try (var etcd = new MemberCluster(Product.ETCD, dir("store"), 1).start()) {
       commonFlags.addAll(List.of("--endpoints=" + etcd.endpoints(), "--keep-last=1"));
@@ -203,23 +203,29 @@ final class ArchiveCommandsIT {
       etcd.member(0).close();
       copy(data, old);
       etcd.start().succeed("put", "only copy", "1");
-      Path later = file(succeed("backup", uri));
+      etcd.succeed("put", "key", "1");
+      Path first = file(succeed("backup", uri));
+
+      etcd.member(0).close();
+      etcd.start().succeed("put", "key", "2");
+      etcd.succeed("put", "key", "3");
+      etcd.succeed("compact", "--physical", "6");
+      JsonNode continued = succeed("backup", uri);
+      assertThat(continued.has("fork")).as(continued.toString()).isFalse();
+      assertThat(first).doesNotExist();
 
       etcd.member(0).close();
       Files.move(data, directory.resolve("new"));
       Files.move(old, data);
-      etcd.start().succeed("put", "key", "1");
-      // etcd tells its uptime in seconds, so the first backups after a start may all be spared.
-      var saved = new ArrayList<Path>();
-      for (int revision = 5; saved.stream().allMatch(Files::exists); revision += 2) {
-        assertThat(saved).as("the backups that are kept").hasSizeLessThan(30);
-        etcd.succeed("put", "key", "2");
-        etcd.succeed("put", "key", "3");
-        etcd.succeed("compact", "--physical", Integer.toString(revision));
-        saved.add(file(succeed("backup", uri)));
+      etcd.start();
+      for (String value : List.of("1", "2", "3", "4", "5", "6")) {
+        etcd.succeed("put", "key", value);
       }
+      etcd.succeed("compact", "--physical", "8");
 
-      assertThat(later).exists();
+      assertThat(succeed("backup", uri).path("fork").asText())
+          .contains("the newest may be " + continued.path("timeline").asText());
+      assertThat(file(continued)).exists();
     }
   }
 

@@ -1,11 +1,15 @@
 package io.kvorum.node.backup;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.node.backup.ArchiveFixture.Run;
+import io.kvorum.node.backup.catalog.ArchiveListing;
 import io.kvorum.node.backup.catalog.ArchiveWriter;
 import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.backup.catalog.BackupName;
+import io.kvorum.node.backup.retention.Pruner;
 import io.kvorum.node.backup.retention.RetentionPolicy;
 import io.kvorum.node.backup.save.BackupOutcome;
 import io.kvorum.node.backup.save.BackupRequest;
@@ -40,18 +44,23 @@ final class EtcdWithoutProofTest {
 
   @ParameterizedTest(name = "{0}, writer: \"{1}\"")
   @CsvSource({"FULL,''", "FULL,uid", "DELTA,''", "VERIFY,uid"})
-  void oldVolume_thatLeavesNoTrace_displacesNoLaterWrite(Run run, String uid) {
+  void oldVolume_thatLeavesNoTraceInTheKeys_isAFork(Run run, String uid) {
     writer = uid;
     put("only copy", 1);
     BackupName later = save(Run.FULL).backup().backup();
 
     etcd.forkAt(2);
-    for (int hour = 0; hour < 12; hour++) {
+    for (int day = 0; day < 12; day++) {
+      fixture.now = fixture.now.plus(Duration.ofDays(1));
       put("heartbeat", 3);
       save(run);
     }
 
-    assertThat(fixture.catalog().backups()).contains(later).hasSize(3);
+    assertThat(fixture.deleted).noneMatch(uri -> uri.endsWith(later.dataObject()));
+    assertThatThrownBy(() -> new ArchiveListing(fixture.destination).find(""))
+        .isInstanceOfSatisfying(
+            ArchiveException.class,
+            e -> assertThat(e.reason()).isEqualTo(ArchiveException.Reason.AMBIGUOUS_CLUSTER));
   }
 
   /// The heartbeats push the lost write out of the manifest's marks.
@@ -81,11 +90,76 @@ final class EtcdWithoutProofTest {
     assertThat(fixture.catalog().backups()).hasSize(1);
   }
 
+  @ParameterizedTest
+  @EnumSource(Run.class)
+  void etcdThatRestarts_keepsWhatThePolicySays_andOneLease(Run run) {
+    for (int hour = 0; hour < 4; hour++) {
+      restartAndWrite();
+      assertThat(save(run).fork()).isEmpty();
+    }
+
+    assertThat(fixture.catalog().backups()).hasSize(1);
+    assertThat(etcd.backupLeases()).hasSize(1);
+  }
+
   @Test
-  void restart_raisesNoAlarm_andItsSparedBackupGoesAfterAWeek() {
-    put("deleted", 1);
+  void failedRuns_raiseNoAlarm_andLeaveNoLeases() {
+    save(Run.FULL);
+    fixture.destination.maxObjectBytes = 10_000;
+    for (int hour = 0; hour < 3; hour++) {
+      restartAndWrite();
+      assertThatThrownBy(() -> save(Run.FULL)).hasMessageContaining("the limit of an object");
+    }
+    assertThat(etcd.backupLeases()).hasSize(1);
+
+    fixture.destination.maxObjectBytes = Long.MAX_VALUE;
+    restartAndWrite();
+
+    assertThat(save(Run.FULL).fork()).isEmpty();
+    assertThat(fixture.catalog().backups()).hasSize(1);
+  }
+
+  @Test
+  void deletionOfTheLastBackup_raisesNoAlarm() {
+    put("heartbeat", 3);
+    fixture.run(Run.FULL);
+    put("heartbeat", 3);
+    BackupName last = fixture.run(Run.FULL).backup().backup();
+    assertThat(new Pruner(fixture.catalog()).delete(last)).isTrue();
+    restartAndWrite();
+
+    assertThat(save(Run.FULL).fork()).isEmpty();
+  }
+
+  @Test
+  void leaseThatSomebodyRevokes_raisesNoAlarm() {
     put("heartbeat", 3);
     save(Run.FULL);
+    etcd.backupLeases().keySet().forEach(etcd::revokeLease);
+    put("heartbeat", 3);
+
+    assertThat(save(Run.FULL).fork()).isEmpty();
+    assertThat(fixture.catalog().backups()).hasSize(1);
+  }
+
+  @Test
+  void leaseOfAClient_staysEvenIfItsIdIsInTheSeries() {
+    long id = requireNonNull(save(Run.FULL).backup().store().lease()) + 5;
+    etcd.grantLease(id, Duration.ofMinutes(1));
+
+    save(Run.FULL);
+
+    assertThat(etcd.backupLeases()).containsKey(id).hasSize(2);
+  }
+
+  /// The backups of 0.1.0 have no lease either.
+  @Test
+  void restartAfterABackupWithoutALease_raisesNoAlarm_andThatBackupGoesAfterAWeek() {
+    etcd.isFull = true;
+    put("deleted", 1);
+    put("heartbeat", 3);
+    BackupName spared = save(Run.FULL).backup().backup();
+    etcd.isFull = false;
     etcd.elect();
     etcd.write(List.of("deleted"), "", 0);
 
@@ -95,9 +169,17 @@ final class EtcdWithoutProofTest {
       BackupOutcome outcome = save(Run.FULL);
       assertThat(outcome.fork() + outcome.gap()).isEmpty();
       assertThat(outcome.warnings()).isEmpty();
+      assertThat(day >= 7 || fixture.catalog().backups().contains(spared)).isTrue();
     }
 
     assertThat(fixture.catalog().backups()).hasSize(1);
+  }
+
+  private void restartAndWrite() {
+    fixture.now = fixture.now.plusSeconds(1);
+    etcd.elect();
+    put("old", 1);
+    put("heartbeat", 3);
   }
 
   private void put(String key, int times) {

@@ -1,6 +1,7 @@
 package io.kvorum.node.backup;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import io.kvorum.node.etcdformat.BackupContents;
 import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.LeasesAndAccounts;
@@ -21,6 +22,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -124,7 +126,13 @@ record ModelState(
   }
 
   void write(Path file) {
+    write(file, Map.of());
+  }
+
+  /// @param backupLeases the TTL of each lease that a backup has granted. [#read] skips those.
+  void write(Path file, Map<Long, Duration> backupLeases) {
     var rows = new ArrayList<>(leasesAndUsers());
+    backupLeases.forEach((id, ttl) -> rows.add(row("lease", number(id), storedLease(id, ttl))));
     left(revision(), compactRevision).forEach(change -> rows.add(change.row()));
     if (compactRevision > 0) {
       ByteString revision = ByteString.copyFrom(revisionKey(compactRevision, 0));
@@ -178,7 +186,11 @@ record ModelState(
   private void add(String bucket, byte[] key, byte[] value) throws IOException {
     switch (bucket) {
       case "authUsers" -> users.add(new String(key, StandardCharsets.UTF_8));
-      case "lease" -> leases.add(ByteBuffer.wrap(key).getLong());
+      case "lease" -> {
+        if (value.length == 0) {
+          leases.add(ByteBuffer.wrap(key).getLong());
+        }
+      }
       case "key" -> {
         KeyValue kv = KeyValue.parseFrom(value);
         history.add(
@@ -191,6 +203,14 @@ record ModelState(
       }
       default -> {}
     }
+  }
+
+  private static ByteString storedLease(long id, Duration ttl) {
+    return UnknownFieldSet.newBuilder()
+        .addField(1, UnknownFieldSet.Field.newBuilder().addVarint(id).build())
+        .addField(2, UnknownFieldSet.Field.newBuilder().addVarint(ttl.toSeconds()).build())
+        .build()
+        .toByteString();
   }
 
   private static ByteString number(long value) {

@@ -54,6 +54,9 @@ final class ModelStore implements LiveStore {
   boolean isEtcd;
   boolean isCorrupt;
 
+  /// Whether it grants no lease.
+  boolean isFull;
+
   /// Whether its deltas say nothing of API v2, as those of 0.1.0.
   boolean hidesV2;
 
@@ -62,6 +65,11 @@ final class ModelStore implements LiveStore {
 
   private final InstantSource clock;
   private final List<EpochHistory.Start> epochs = new ArrayList<>();
+
+  /// The TTLs of the leases that backups have granted, as they were at the end of each revision.
+  private final NavigableMap<Long, Map<Long, Duration>> backupLeases =
+      new TreeMap<>(Map.of(0L, Map.of()));
+
   private Instant started = Instant.EPOCH;
   private boolean hashesSnapshots;
   private Map<Long, KvHash> snapshotHashes = Map.of();
@@ -111,6 +119,8 @@ final class ModelStore implements LiveStore {
     authRevision = other.authRevision;
     v2Index = other.v2Index;
     isEtcd = other.isEtcd;
+    backupLeases.clear();
+    backupLeases.putAll(other.backupLeases);
     epochs.clear();
     epochs.addAll(other.epochs);
     elect();
@@ -137,6 +147,7 @@ final class ModelStore implements LiveStore {
   void forkAt(long revision) {
     history = new ArrayList<>(state().left(revision, -1));
     writtenMillis.tailMap(revision, false).clear();
+    backupLeases.tailMap(revision, false).clear();
     state().keysAt(revision).values().forEach(change -> leases.add(change.lease()));
     leases.remove(0L);
     compactRevision = Math.min(compactRevision, revision);
@@ -147,7 +158,7 @@ final class ModelStore implements LiveStore {
 
   @Override
   public BackupManifest.Origin origin() {
-    return new BackupManifest.Origin(clusterId, "3.6.0", "", 0, List.of("a"), null);
+    return new BackupManifest.Origin(clusterId, "3.6.0", "", 0, List.of("a"), null, null);
   }
 
   @Override
@@ -161,6 +172,28 @@ final class ModelStore implements LiveStore {
     return Optional.of(Duration.between(started, clock.instant())).filter(_ -> isEtcd);
   }
 
+  Map<Long, Duration> backupLeases() {
+    return backupLeases.lastEntry().getValue();
+  }
+
+  @Override
+  public void grantLease(long id, Duration ttl) {
+    atCall.run();
+    var next = new TreeMap<>(backupLeases());
+    if (isFull || next.put(id, ttl) != null) {
+      throw new ArchiveException(ArchiveException.Reason.STORE_UNAVAILABLE, "no lease");
+    }
+    backupLeases.put(revision(), next);
+  }
+
+  @Override
+  public void revokeLease(long id) {
+    atCall.run();
+    var next = new TreeMap<>(backupLeases());
+    next.remove(id);
+    backupLeases.put(revision(), next);
+  }
+
   @Override
   public long revision() {
     return Math.max(compactRevision, history.isEmpty() ? 1 : history.getLast().revision());
@@ -169,7 +202,7 @@ final class ModelStore implements LiveStore {
   @Override
   public void saveSnapshot(Path file) {
     atCall.run();
-    state().write(file);
+    state().write(file, backupLeases());
     snapshotHashes = hashesSnapshots ? Map.of(revision(), hashOf(revision())) : Map.of();
   }
 

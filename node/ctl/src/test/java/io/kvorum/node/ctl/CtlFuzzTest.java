@@ -105,7 +105,7 @@ final class CtlFuzzTest extends FuzzTarget {
             "ab",
             new BackupManifest.Contents(5, 9, 0, 9, "ab", 1, "ab", true, List.of("ab"), null),
             new BackupManifest.Origin(
-                "1", "3.6.0", "0.1.0", 1, List.of("a"), new BackupManifest.Position("e1", 12)),
+                "1", "3.6.0", "0.1.0", 1, List.of("a"), new BackupManifest.Position("e1", 12), 7L),
             new BackupManifest.Labels("owner", "id"),
             new BackupManifest.Notes(1, 3L),
             new BackupManifest.Predecessor(NAME, "ab"),

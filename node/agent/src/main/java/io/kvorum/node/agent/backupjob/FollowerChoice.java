@@ -162,6 +162,7 @@ final class FollowerChoice {
         Objects.requireNonNullElse(candidate.trailers().get(VERSION), ""),
         level.matches("\\d{1,9}") ? Integer.parseInt(level) : 0,
         members.stream().map(Member::getName).sorted().toList(),
+        null,
         null);
   }
 }

@@ -2,6 +2,7 @@ package io.kvorum.node.agent.backupjob;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.node.agent.download.SnapshotDownload;
@@ -29,6 +30,9 @@ import io.kvorum.node.proto.archive.HoldsRequest;
 import io.kvorum.node.proto.etcd.HashKVRequest;
 import io.kvorum.node.proto.etcd.HashKVResponse;
 import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.proto.etcd.LeaseGrantRequest;
+import io.kvorum.node.proto.etcd.LeaseGrpc;
+import io.kvorum.node.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.ResponseHeader;
@@ -97,6 +101,27 @@ record RemoteMember(
   @Override
   public Optional<Duration> uptime() {
     return EtcdUptime.of(client.endpoint(), tls, timeout);
+  }
+
+  @Override
+  public void grantLease(long id, Duration ttl) {
+    write(
+        LeaseGrpc.getLeaseGrantMethod(),
+        LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl.toSeconds()).build());
+  }
+
+  @Override
+  public void revokeLease(long id) {
+    write(LeaseGrpc.getLeaseRevokeMethod(), LeaseRevokeRequest.newBuilder().setID(id).build());
+  }
+
+  private <Q> void write(MethodDescriptor<Q, ?> method, Q request) {
+    var _ = revision();
+    try {
+      var _ = client.write(method, request);
+    } catch (ClientFailure e) {
+      throw failure(client.endpoint().text(), e.type(), e.text());
+    }
   }
 
   V2Keys unsavedV2Keys() {

@@ -113,16 +113,19 @@ public record BackupManifest(
   /// @param version the version of etcd's API
   /// @param members the members' names
   /// @param position null for etcd
+  /// @param lease the ID of a lease that etcd granted after it had all data of the backup. Null for
+  ///   a store with epochs, and if there is none.
   public record Origin(
       String clusterID,
       String version,
       String kvorumVersion,
       int featureLevel,
       List<String> members,
-      @Nullable Position position) {
+      @Nullable Position position,
+      @Nullable Long lease) {
 
-    public Origin at(@Nullable Position end) {
-      return new Origin(clusterID, version, kvorumVersion, featureLevel, members, end);
+    public Origin at(@Nullable Position end, @Nullable Long granted) {
+      return new Origin(clusterID, version, kvorumVersion, featureLevel, members, end, granted);
     }
   }
 

@@ -54,8 +54,7 @@ record ChainVerifier(ChainWriter writer, Replayer replayer) {
               .filter(hash -> Math.max(0, hash.compactRevision()) >= compacted);
       if (live.isPresent()) {
         var warnings = new ArrayList<String>();
-        BackupManifest verified =
-            prove(current.backup().backup(), time, live.orElseThrow(), warnings);
+        BackupManifest verified = prove(current.backup(), time, live.orElseThrow(), warnings);
         if (isSnapshot) {
           deleteTwin(current.backup().backup(), warnings);
         }
@@ -81,7 +80,8 @@ record ChainVerifier(ChainWriter writer, Replayer replayer) {
   }
 
   private BackupManifest prove(
-      BackupName newest, Instant time, LiveStore.KvHash live, List<String> warnings) {
+      BackupManifest saved, Instant time, LiveStore.KvHash live, List<String> warnings) {
+    BackupName newest = saved.backup();
     ChainReplay replay = replay();
     ChainReplay.Replayed replayed = replay.restore(newest, live.compactRevision());
     warnings.addAll(replay.warnings());
@@ -116,7 +116,7 @@ record ChainVerifier(ChainWriter writer, Replayer replayer) {
             OptionalLong.of(newest.chain()),
             time,
             contents,
-            writer.origin(),
+            writer.origin(saved.store().lease()),
             writer.request().labels(),
             null,
             new BackupManifest.Verification(

@@ -10,11 +10,13 @@ import io.kvorum.node.backup.destination.DestinationException;
 import io.kvorum.node.proto.archive.ChangesRequest;
 import java.io.Serial;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /// Adds full backups and deltas to the newest chain, or starts a new one.
 ///
@@ -119,7 +121,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, Ep
     long revision = full.contents().revision();
     Lineage.Relation relation =
         newest
-            .map(each -> relation(each, full, file))
+            .map(each -> relation(each, full))
             .orElse(
                 !isByHand() && catalog.lastUpload().isPresent()
                     ? Lineage.Relation.FORKED
@@ -134,18 +136,32 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, Ep
         head instanceof ChainHead.Sound sound && relation == Lineage.Relation.MATCHES
             ? OptionalLong.of(sound.newest().backup().chain())
             : OptionalLong.empty();
+    Long lease =
+        epochs.end() == null
+            ? full.leases().advance(archiver.store(), catalog.directory(), newest)
+            : null;
     BackupManifest made =
         publish(
             new BackupDraft(
-                file, chain, now(revision), full.contents(), origin(), labels, null, null));
+                file, chain, now(revision), full.contents(), origin(lease), labels, null, null));
     return new Saved(made, true, revision, gap, List.of());
   }
 
-  private Lineage.Relation relation(BackupManifest last, FullFile full, Path snapshot) {
+  private Lineage.Relation relation(BackupManifest last, FullFile full) {
     Lineage.Relation relation = epochs.compare(last, isByHand(), full::lineage);
-    return relation == Lineage.Relation.UNKNOWN
-        ? new UnprovenStep(archiver, catalog, last.backup()).relation(snapshot)
-        : relation;
+    if (relation != Lineage.Relation.UNKNOWN) {
+      return relation;
+    }
+    // Somebody may have revoked the lease, but nobody exchanges the volume of a running member.
+    if (hasRunSince(last.backup().time())) {
+      return Lineage.Relation.MATCHES;
+    }
+    return last.store().lease() == null ? Lineage.Relation.UNKNOWN : Lineage.Relation.FORKED;
+  }
+
+  private boolean hasRunSince(Instant time) {
+    Duration age = Duration.between(time, archiver.clock().instant());
+    return age.isPositive() && archiver.store().uptime().orElse(Duration.ZERO).compareTo(age) > 0;
   }
 
   /// Places a first hold, since a compaction during a long upload would leave nothing to continue
@@ -242,7 +258,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, Ep
                   OptionalLong.of(last.backup().chain()),
                   delta.time(),
                   delta.contents(),
-                  origin(),
+                  origin(null),
                   isLast ? labels : new BackupManifest.Labels(labels.owner(), ""),
                   new BackupManifest.Predecessor(last.name(), last.sha256()),
                   null));
@@ -277,7 +293,9 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, Ep
 
   /// The origin of data that the run has just read. Its position is read afterwards, so it is at or
   /// beyond that data.
-  BackupManifest.Origin origin() {
+  ///
+  /// @param lease see [BackupLeases]
+  BackupManifest.Origin origin(@Nullable Long lease) {
     EpochHistory present = archiver.store().epochs();
     if (epochs.end() != null
         && present.continuity(epochs.end()) != EpochHistory.Continuity.CONTINUES) {
@@ -285,7 +303,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, Ep
           ArchiveException.Reason.STORE_UNAVAILABLE,
           "the member has got older data during this run; try again");
     }
-    return archiver.store().origin().at(present.end());
+    return archiver.store().origin().at(present.end(), lease);
   }
 
   BackupManifest publish(BackupDraft draft) {

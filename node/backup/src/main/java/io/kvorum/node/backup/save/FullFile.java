@@ -21,12 +21,12 @@ import java.util.Optional;
 /// What one pass over a local full backup finds.
 ///
 /// @param lineage how the file relates to the backup that it was compared with
-record FullFile(BackupManifest.Contents contents, Lineage.Relation lineage) {
+record FullFile(BackupManifest.Contents contents, Lineage.Relation lineage, BackupLeases leases) {
 
   /// Reads a file, and compares it with an earlier backup if there is one.
   static FullFile read(Path path, Optional<BackupManifest> earlier) {
     try (BackupFile file = BackupFile.open(path)) {
-      return read(BoltFile.open(file), earlier.map(manifest -> new Lineage(manifest.contents())));
+      return read(BoltFile.open(file), earlier);
     } catch (IOException e) {
       throw ArchiveException.of(path, e);
     } catch (NewerFormatException e) {
@@ -40,7 +40,8 @@ record FullFile(BackupManifest.Contents contents, Lineage.Relation lineage) {
     }
   }
 
-  private static FullFile read(BoltFile file, Optional<Lineage> lineage) {
+  private static FullFile read(BoltFile file, Optional<BackupManifest> earlier) {
+    Optional<Lineage> lineage = earlier.map(manifest -> new Lineage(manifest.contents()));
     var contents = new BackupContents(file);
     contents.requireKeys();
     long compactRevision = contents.compaction().scheduled();
@@ -62,6 +63,11 @@ record FullFile(BackupManifest.Contents contents, Lineage.Relation lineage) {
       lineage.orElseThrow().reaches(revision);
       lineage.orElseThrow().compareAccounts(state);
     }
+    BackupLeases leases = BackupLeases.among(contents.leases());
+    Lineage.Relation relation =
+        lineage.map(each -> each.relation(compactRevision + 1)).orElse(Lineage.Relation.UNKNOWN);
+    boolean isProven =
+        relation == Lineage.Relation.UNKNOWN && earlier.filter(leases::prove).isPresent();
     return new FullFile(
         new BackupManifest.Contents(
             revision,
@@ -75,6 +81,7 @@ record FullFile(BackupManifest.Contents contents, Lineage.Relation lineage) {
             last.marks(),
             v2.map(tree -> new BackupManifest.V2Tree(tree.index(), tree.sha256(), tree.sizeBytes()))
                 .orElse(null)),
-        lineage.map(each -> each.relation(compactRevision + 1)).orElse(Lineage.Relation.UNKNOWN));
+        isProven ? Lineage.Relation.MATCHES : relation,
+        leases);
   }
 }

@@ -38,6 +38,11 @@ public interface LiveStore {
   /// For how long a member of etcd has been running, at least. Empty if it does not tell.
   Optional<Duration> uptime();
 
+  /// Grants a lease. It fails if the ID is taken.
+  void grantLease(long id, Duration ttl);
+
+  void revokeLease(long id);
+
   /// Saves a snapshot, and checks the hash at its end.
   void saveSnapshot(Path file);
 

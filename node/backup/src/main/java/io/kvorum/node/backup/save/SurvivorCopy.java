@@ -44,7 +44,8 @@ public final class SurvivorCopy {
             .map(manifest -> manifest.backup().chain())
             .orElse(BackupName.NO_CHAIN);
     var origin =
-        new BackupManifest.Origin(directory.clusterId(), "", "", 0, List.of(), data.epochs().end());
+        new BackupManifest.Origin(
+            directory.clusterId(), "", "", 0, List.of(), data.epochs().end(), null);
     BackupManifest copy =
         catalog.publish(
             new BackupDraft(
