@@ -255,9 +255,18 @@ abstract class OperationCommand implements Callable<Integer> {
     OperationRequest.Progress end = OperationMapper.progress(operation);
     if (end.phase() == OperationRequest.Phase.FAILED) {
       throw new PluginException(
-          "StoreOperation %s failed: %s".formatted(PluginClient.name(operation), end.message()));
+          "StoreOperation %s failed: %s"
+              .formatted(PluginClient.name(operation), withFlags(end.message())));
     }
     return 0;
+  }
+
+  /// The operator's advice names fields of the StoreOperation, which a command sets by flags.
+  private static String withFlags(String message) {
+    return message
+        .replace("spec.restore.clusterID", "--from-cluster-id")
+        .replace("spec.restore.at.revision:", "--revision")
+        .replace("set spec.restore.accounts to Old", "add --old-accounts");
   }
 
   private StoreOperation follow(StoreOperation created) throws InterruptedException {

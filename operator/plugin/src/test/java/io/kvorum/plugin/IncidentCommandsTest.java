@@ -42,6 +42,12 @@ final class IncidentCommandsTest {
          "conditions": [{"type": "Continuous", "status": "False", "reason": "Disabled", "message": ""}]}}
       """;
 
+  private static final String OPERATION =
+      """
+      {"apiVersion": "kvorum.io/v1beta1", "kind": "StoreOperation", "metadata": {"name": "op", "namespace": "team"},
+       "status": {"phase": "%s", "conditions": [{"type": "Ready", "reason": "%s", "message": "%s"}]}}
+      """;
+
   private static final String CLAIM =
       """
       {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "%s",
@@ -80,6 +86,7 @@ final class IncidentCommandsTest {
   private final List<String> created = new CopyOnWriteArrayList<>();
 
   private volatile String schedule = SCHEDULE;
+  private volatile String operation = OPERATION.formatted("Succeeded", "Succeeded", "done");
 
   @BeforeEach
   void prepare() throws IOException {
@@ -105,12 +112,12 @@ final class IncidentCommandsTest {
         CORE + "persistentvolumeclaims?labelSelector=kvorum.io%2Fformer-cluster-id%3Dc2",
         200,
         list(CLAIM.formatted("demo-4", "demo")));
-    String done =
-        """
-        {"apiVersion": "kvorum.io/v1beta1", "kind": "StoreOperation", "metadata": {"name": "op", "namespace": "team"},
-         "status": {"phase": "Succeeded", "conditions": [{"type": "Ready", "reason": "Succeeded", "message": "done"}]}}
-        """;
-    answer(OURS + "storeoperations/op", 200, done);
+    server
+        .expect()
+        .get()
+        .withPath(OURS + "storeoperations/op")
+        .andReply(200, _ -> operation)
+        .always();
     server
         .expect()
         .post()
@@ -119,7 +126,7 @@ final class IncidentCommandsTest {
             201,
             request -> {
               created.add(request.getUtf8Body().replace('"', '\''));
-              return done;
+              return operation;
             })
         .always();
   }
@@ -257,6 +264,21 @@ final class IncidentCommandsTest {
 
     assertThat(run("restore demo --yes", null).out()).contains("--from-cluster-id");
     assertThat(created).singleElement().asString().doesNotContain("'at'");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "choose a timeline (spec.restore.clusterID), choose a timeline (--from-cluster-id)",
+    "set spec.restore.accounts to Old, add --old-accounts",
+    "the last one (spec.restore.at.revision: 7), the last one (--revision 7)"
+  })
+  void restore_thatFails_advisesItsFlags(String ofOperation, String shown) {
+    cluster("None");
+    operation = OPERATION.formatted("Failed", "RestoreFailed", ofOperation);
+
+    Result result = run("restore demo --yes", null);
+
+    assertThat(result.err()).isEqualTo("error: StoreOperation op failed: " + shown + "\n");
   }
 
   @Test
