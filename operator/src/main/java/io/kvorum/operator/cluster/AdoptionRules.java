@@ -98,7 +98,7 @@ final class AdoptionRules {
       return new Step.Wait(
           ("PersistentVolumeClaims hold data of several previous clusters with this"
                   + " name: %s; remove the label kvorum.io/cluster from those you do not want to"
-                  + " adopt")
+                  + " adopt. A cluster that began beside older volumes has the higher numbers")
               .formatted(
                   earlier.volumes().stream()
                       .map(each -> "[" + String.join(", ", each) + "]")
