@@ -62,7 +62,7 @@ public final class RestoreRules {
       return Optional.empty();
     }
     String question =
-        "PersistentVolumeClaims %s hold data of a previous cluster with this name, but %s; set spec.storage.existingVolumes to Ignore to %s, which keeps the volumes, or remove %s to start from the volumes";
+        "PersistentVolumeClaims %s hold data of a previous cluster with this name, but %s; to %s, set spec.storage.existingVolumes to Ignore until the cluster is ready, which keeps the volumes, or remove %s to start from the volumes";
     String names = String.join(", ", volumes);
     return switch (source.kind()) {
       case NEWEST -> Optional.empty();

@@ -8,6 +8,7 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.StorageSpec.ExistingVolumes;
 import io.kvorum.operator.cluster.status.Stall;
 import io.kvorum.operator.model.DataOrigin;
+import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
@@ -19,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -333,11 +335,52 @@ final class LateRestoreSimulationTest {
     Story story = Story.installed(3, "orders");
     story.reinstall(source);
     story.runFor(Duration.ofMinutes(2));
-    assertThat(story.steps.getLast().reason()).contains("existingVolumes to Ignore", "or remove");
+    assertThat(story.steps.getLast().reason())
+        .contains("existingVolumes to Ignore until the cluster is ready", "or remove");
     assertThat(story.world.kubernetes.pods).isEmpty();
     story.world.restoreFrom("orders");
     story.settle();
     assertThat(story.world.members()).containsExactly("demo-1", "demo-2", "demo-3");
+  }
+
+  /// The newest backup may lack the last writes, and nobody has asked for less.
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void ignore_thatWasLeftInTheFile_namesTheVolumes_unlessAPointIsWanted(boolean wantsPoint) {
+    Story story = Story.installed(3, "orders");
+    story.world.restoreAs(
+        "{destination: {s3: {bucket: safe}}%s}".formatted(wantsPoint ? ", at: {revision: 3}" : ""));
+    story.world.decide(ExistingVolumes.IGNORE);
+
+    var status = new StatusChecker(story.world, LateRestoreSimulationTest::withEarlierVolume);
+    status.reportNow();
+    assertThat(
+            Stream.ofNullable(Objects.requireNonNull(status.saved()).warnings())
+                .flatMap(List::stream)
+                .filter(warning -> warning.reason() == Reason.VOLUMES_EXIST))
+        .hasSize(wantsPoint ? 0 : 1)
+        .allSatisfy(
+            warning -> assertThat(warning.message()).contains("demo-9", "is Ignore", "Adopt"));
+  }
+
+  private static ObservedState withEarlierVolume(ObservedState o) {
+    var earlier = new ObservedState.Earlier(List.of(), false, List.of(List.of("demo-9")));
+    return new ObservedState(
+        o.now(),
+        o.clusterRecord(),
+        o.supports(),
+        o.members(),
+        o.membership(),
+        o.clusterId(),
+        new ObservedState.Leftovers(List.of(), o.leftovers().volumes(), 9, earlier),
+        o.rejected(),
+        o.requests(),
+        o.recovery(),
+        o.certificates(),
+        o.nodes(),
+        o.standby(),
+        o.generation(),
+        o.schedules());
   }
 
   @Test

@@ -10,7 +10,9 @@ import io.kvorum.node.standby.Phases;
 import io.kvorum.operator.certificates.TlsRotationRules;
 import io.kvorum.operator.members.LastBackupRules;
 import io.kvorum.operator.members.SuspensionRules;
+import io.kvorum.operator.model.BootstrapSource;
 import io.kvorum.operator.model.ByteSizes;
+import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.MixedStores;
 import io.kvorum.operator.model.Naming;
@@ -208,18 +210,24 @@ final class Warnings {
                     .formatted(String.join(", ", names))));
   }
 
-  /// A backup tool may bring them back after the cluster has started without them.
+  /// A backup tool may bring them back after the cluster has started without them. `Ignore` gives
+  /// them up for other data. Beside the newest backup, it may just be left from an earlier restore.
   private static Optional<Finding> unusedVolumes(ClusterHealth cluster) {
+    DesiredState desired = cluster.settings().desired();
+    BootstrapSource source = desired.restore();
+    boolean ignores = desired.existingVolumes() == StorageSpec.ExistingVolumes.IGNORE;
+    boolean wantsNewest = source != null && source.kind() == BootstrapSource.Kind.NEWEST;
     return cluster.observed().leftovers().earlier().unused().stream()
         .findFirst()
-        .filter(_ ->
-            cluster.hasQuorum()
-                && cluster.settings().desired().existingVolumes()
-                    != StorageSpec.ExistingVolumes.IGNORE)
+        .filter(_ -> cluster.hasQuorum() && (!ignores || wantsNewest))
         .map(names ->
             new Finding(
                 Reason.VOLUMES_EXIST,
-                "PersistentVolumeClaims %s hold data of a previous cluster that this one lacks; use a StoreOperation of type Restore with claimName, or delete them"
-                    .formatted(String.join(", ", names))));
+                "PersistentVolumeClaims %s hold data of a previous cluster that this one lacks; use a StoreOperation of type Restore with claimName, or delete them%s"
+                    .formatted(
+                        String.join(", ", names),
+                        ignores
+                            ? ". While spec.storage.existingVolumes is Ignore, each new install loses the writes since the last backup, so set it to Adopt"
+                            : "")));
   }
 }
