@@ -243,6 +243,8 @@ public final class OrdinaryWorld {
     runUntil(cutOver.agents::isEmpty);
     settle();
     standby = null;
+    note("a restore takes the place of importFrom");
+    owner.upgrade(owner.file());
   }
 
   /// The Kubernetes objects and the volumes are lost, after the schedule has had its time. Somebody
