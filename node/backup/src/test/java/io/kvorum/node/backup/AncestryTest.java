@@ -492,6 +492,18 @@ final class AncestryTest {
     assertThat(newest("")).isEqualTo("e-1");
   }
 
+  /// An empty start would begin at revision 1, and a watch that resumes would miss writes.
+  @Test
+  void storeWithoutKeys_isNotEmpty_ifTheirDeletionIsCompacted() {
+    fixture.destination.objects.clear();
+    var emptied = new Cluster("e");
+    emptied.store.compactRevision = 5_000;
+    emptied.save(Run.FULL);
+
+    assertThat(new ArchiveListing(fixture.destination).hasNoData()).isFalse();
+    assertThat(newest("")).isEqualTo("e-1");
+  }
+
   @Test
   void storeWithoutKeys_isNotEmpty_ifAPersonHasTakenItBackThere() {
     production.restoreInPlace("b", 1);

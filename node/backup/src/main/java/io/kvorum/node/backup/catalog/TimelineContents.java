@@ -13,14 +13,16 @@ import java.util.stream.LongStream;
 public record TimelineContents(
     boolean isWritten, boolean hasOwnAccounts, String v2Sha256, long lastChange) {
 
+  /// A store without writes has revision 1, plus this for each restore that has bumped it.
+  private static final long USUAL_BUMP = 1_000_000_000;
+
   /// Without a manifest, anything may have been written.
   public static final TimelineContents UNKNOWN =
       new TimelineContents(true, true, "", Long.MAX_VALUE);
 
   /// @param last the last manifest that can be read
   /// @param sequence the number of the last backup
-  /// @param revisions those of all uploads. A new store may have been bumped, so it is no proof of
-  ///   a write that one is high, but only that two differ.
+  /// @param revisions those of all uploads. They tell of keys whose deletion is compacted.
   static TimelineContents of(Optional<BackupManifest> last, long sequence, LongStream revisions) {
     if (last.isEmpty()) {
       return UNKNOWN;
@@ -31,7 +33,7 @@ public record TimelineContents(
         !contents.lastChanges().isEmpty()
             || !contents.v2Sha256().isEmpty()
             || Boolean.TRUE.equals(contents.hasUnmanagedUsers())
-            || revisions.anyMatch(revision -> revision != contents.revision()),
+            || revisions.anyMatch(revision -> revision % USUAL_BUMP != 1),
         contents.authRevision() != manifest.notes().firstAuthRevision(),
         contents.v2Sha256(),
         manifest.backup().sequence() == sequence ? manifest.lastChange() : sequence);
