@@ -9,8 +9,16 @@
 {{- $_ := set $spec.service "name" (tpl . $) }}
 {{- end }}
 
-{{- /* A cluster that has lost its volumes starts from its backups. One that exists ignores this. */}}
-{{- if and .Values.backups.destination (not $spec.bootstrap) }}
+{{- /*
+A cluster that has lost its volumes starts from its backups. One that exists ignores this.
+Only false turns it off, because null is how Helm takes an edit back.
+*/}}
+{{- if eq (dig "bootstrap" "restore" nil $spec | toJson) "false" }}
+{{- $_ := unset $spec.bootstrap "restore" }}
+{{- if not $spec.bootstrap }}
+{{- $_ := unset $spec "bootstrap" }}
+{{- end }}
+{{- else if and .Values.backups.destination (not $spec.bootstrap) }}
 {{- $_ := set $spec "bootstrap" (dict "restore" (dict "ifEmpty" "StartEmpty")) }}
 {{- end }}
 

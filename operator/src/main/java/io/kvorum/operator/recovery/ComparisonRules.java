@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 public final class ComparisonRules {
 
   private static final String CHOICES =
-      "set spec.storage.existingVolumes to Ignore to restore that, which keeps the volumes, or remove spec.bootstrap.restore to use the volumes' data";
+      "set spec.storage.existingVolumes to Ignore to restore that, which keeps the volumes, or %s to use the volumes' data"
+          .formatted(LateRestoreRules.REMOVE);
 
   private ComparisonRules() {}
 
@@ -176,7 +177,7 @@ public final class ComparisonRules {
     return Obstacle.of(
         new Finding(
             reason,
-            "Job %s cannot tell whether a backup is newer than the adopted volumes: %s; fix that, or remove spec.bootstrap.restore to use the volumes unchecked"
-                .formatted(Naming.restoreJob(s.naming().cluster()), why)));
+            "Job %s cannot tell whether a backup is newer than the adopted volumes: %s; fix that, or %s to use the volumes unchecked"
+                .formatted(Naming.restoreJob(s.naming().cluster()), why, LateRestoreRules.REMOVE)));
   }
 }

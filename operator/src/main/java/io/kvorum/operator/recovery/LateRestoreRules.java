@@ -41,6 +41,9 @@ public final class LateRestoreRules {
   /// restore, and so does an operator that does not know late restores.
   private static final String REQUEST = "bootstrap:";
 
+  /// The advice to do without the restore. The chart adds one to values that lack it.
+  static final String REMOVE = "remove spec.bootstrap.restore (in Helm's values, set it to false)";
+
   /// Each attempt creates a volume. These take half an hour.
   private static final int MAX_ATTEMPTS = 8;
 
@@ -335,7 +338,8 @@ public final class LateRestoreRules {
                             failure.reason().text(),
                             failure.message(),
                             isFinal(failure)
-                                ? "the operator tries again when you edit spec.bootstrap.restore; to keep the cluster as it is, remove that field"
+                                ? "the operator tries again when you edit spec.bootstrap.restore; to keep the cluster as it is, "
+                                    + REMOVE
                                 : "the operator tries again later, or at once if you edit spec.bootstrap.restore")),
                 isFinal(failure)));
   }

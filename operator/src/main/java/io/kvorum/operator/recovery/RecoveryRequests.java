@@ -362,7 +362,7 @@ public final class RecoveryRequests {
             why
                 + "; fix that, or "
                 + (LateRestoreRules.isLate(recovery)
-                    ? "remove spec.bootstrap.restore"
+                    ? LateRestoreRules.REMOVE
                     : "delete the StoreOperation")
                 + (recovery.copiesInPlace() ? "" : " to get the old members back"));
   }

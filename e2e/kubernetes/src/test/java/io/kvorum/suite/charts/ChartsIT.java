@@ -130,6 +130,7 @@ final class ChartsIT {
           enabled: true                 | {importFrom: null}                        | {restore: {destination: OWN, ifEmpty: StartEmpty}}
           enabled: true, job: {image: i} | {}                                       | {restore: {destination: OWN, ifEmpty: StartEmpty, job: {image: i}}}
           enabled: true, purpose: Drill | {restore: {ifEmpty: Fail}}                | {restore: {destination: OWN, ifEmpty: Fail}}
+          enabled: true                 | {restore: null}                           | {restore: {destination: OWN, ifEmpty: StartEmpty}}
           enabled: true                 | {restore: {}}                             | {restore: {destination: OWN}}
           enabled: true                 | {restore: {at: {revision: 3}}}            | {restore: {destination: OWN, at: {revision: 3}}}
           enabled: true                 | {restore: {backupRef: {name: b}}}         | {restore: {backupRef: {name: b}}}
@@ -143,6 +144,15 @@ final class ChartsIT {
 
     assertThat(specOf(values).path("bootstrap"))
         .isEqualTo(Chart.objects(expected.replace("OWN", own)).getFirst());
+  }
+
+  /// That is the way to old volumes while the destination is down, or has newer backups.
+  @Test
+  void clusterWithBackups_hasNoRestore_ifThatIsFalse() {
+    String values =
+        "{backups: {enabled: true, destination: {volume: {claimName: a}}}, spec: {bootstrap: {restore: false}}}";
+
+    assertThat(specOf(values).has("bootstrap")).isFalse();
   }
 
   private static JsonNode specOf(String values) {
