@@ -16,6 +16,7 @@ import io.kvorum.node.net.time.GoDuration;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.PodPolicy;
+import io.kvorum.operator.recovery.ScheduleChoice;
 import io.kvorum.operator.recovery.VolumeJobs;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -131,7 +132,7 @@ final class RestoreCommand extends OperationCommand {
           "StoreCluster %s has no ID yet, so it has no data to replace; a new cluster starts from a backup with spec.bootstrap.restore"
               .formatted(PluginClient.name(cluster)));
     }
-    RestorePoint point = point(cluster);
+    RestorePoint point = point(cluster, id);
     String title = api.namespace() + "/" + PluginClient.name(cluster);
     boolean hasAuditLog = ClusterSettings.of(cluster, PodPolicy.DEFAULT).hasAuditLog();
     var view = new RestoreView(title, id, point, lost(cluster, point), hasAuditLog, oldAccounts);
@@ -169,7 +170,7 @@ final class RestoreCommand extends OperationCommand {
     return Objects.requireNonNullElse(cluster.getStatus(), StoreClusterStatus.EMPTY);
   }
 
-  private RestorePoint point(StoreCluster cluster) {
+  private RestorePoint point(StoreCluster cluster, String id) {
     if (source.claim != null) {
       return RestorePoint.ofClaim(keptClaim(cluster, source.claim));
     }
@@ -178,8 +179,8 @@ final class RestoreCommand extends OperationCommand {
     }
     // The operator takes the same one.
     StoreBackupSchedule schedule =
-        api.schedules(cluster).stream()
-            .min(VolumeJobs.PREFERRED_SCHEDULE)
+        new ScheduleChoice(api.schedules(cluster), Objects.requireNonNullElse(fromClusterId, id))
+            .reaching(source.at())
             .orElseThrow(() ->
                 new PluginException(
                     "StoreCluster %s has no StoreBackupSchedule; name a StoreBackup with --backup"

@@ -31,7 +31,6 @@ import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.MemberArguments;
 import io.kvorum.operator.objects.PodTemplate;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -41,12 +40,6 @@ import org.jspecify.annotations.Nullable;
 
 /// The Jobs that work on members' volumes: a restore, a recovery, and an inspection of a survivor.
 public final class VolumeJobs {
-
-  /// Orders schedules by name. The paused ones are last, because their backups are older.
-  public static final Comparator<StoreBackupSchedule> PREFERRED_SCHEDULE =
-      Comparator.comparing(
-              (StoreBackupSchedule each) -> Boolean.TRUE.equals(each.getSpec().paused()))
-          .thenComparing(each -> each.getMetadata().getName());
 
   private static final String FOR_ETCD = CtlJob.WORK_DIR + "/member";
   private static final String SURVIVOR_MOUNT = "/mnt/survivor";
@@ -248,10 +241,14 @@ public final class VolumeJobs {
         .or(() -> Optional.ofNullable(asked.destination()))
         .map(CtlJob::location)
         .flatMap(from ->
-            schedules(client, settings.naming()).stream()
-                .findFirst()
+            choice(asked.confirmClusterID())
+                .newest()
                 .filter(each -> !CtlJob.location(each.getSpec().destination()).equals(from)))
         .isPresent();
+  }
+
+  private ScheduleChoice choice(String clusterId) {
+    return new ScheduleChoice(schedules(client, settings.naming()), clusterId);
   }
 
   private @Nullable StoreBackup backup(String name) {
@@ -267,7 +264,7 @@ public final class VolumeJobs {
     Optional<StoreBackupScheduleSpec> schedule =
         asked.accounts() == BootstrapSpec.Accounts.OLD
             ? Optional.empty()
-            : schedules(client, settings.naming()).stream().findFirst().map(each -> each.getSpec());
+            : choice(asked.confirmClusterID()).newest().map(each -> each.getSpec());
     CtlJob job =
         fromVolume(
             name,
@@ -310,8 +307,8 @@ public final class VolumeJobs {
   /// A last backup lets a revision or a time reach up to the present.
   private Draft fromBackups(Step.CreateJob step, StoreOperationSpec.Restore asked) {
     Optional<StoreBackupSchedule> schedule =
-        schedules(client, settings.naming()).stream()
-            .findFirst()
+        choice(Objects.requireNonNullElse(asked.clusterID(), asked.confirmClusterID()))
+            .reaching(asked.at())
             .filter(_ -> asked.backupRef() == null && asked.destination() == null);
     BackupDestination from =
         schedule.map(each -> each.getSpec().destination()).orElse(asked.destination());
@@ -389,7 +386,7 @@ public final class VolumeJobs {
   public static List<StoreBackupSchedule> schedules(KubernetesClient client, Naming naming) {
     return Pages.list(client.resources(StoreBackupSchedule.class).inNamespace(naming.namespace()))
         .filter(each -> new ObjectRef(naming.cluster()).equals(each.getSpec().clusterRef()))
-        .sorted(PREFERRED_SCHEDULE)
+        .sorted(ScheduleChoice.PREFERENCE)
         .toList();
   }
 }

@@ -265,6 +265,48 @@ final class RecoveryStepsTest {
           - {apiVersion: kvorum.io/v1beta1, kind: StoreBackupSchedule, metadata: {name: a}, spec: {clusterRef: {name: demo}, destination: {s3: {bucket: %s, prefix: prod}}}}
         """
             .formatted(scheduled));
+
+    restoreInPlace(leader);
+
+    assertThat(arguments(podOfJob()))
+        .filteredOn(each -> each.matches("--(running-accounts=true|expect-cluster-id=a1)"))
+        .hasSize(asks ? 2 : 0);
+  }
+
+  /// The backups of the schedule `a` have failed since revision 50.
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          accounts: Newest                   | s3://b
+          at: {revision: 50}                 | s3://a
+          at: {revision: 90}                 | s3://b
+          at: {revision: 95}                 | s3://b
+          at: {time: '2027-01-01T00:00:00Z'} | s3://a
+          at: {time: '2027-01-02T00:00:00Z'} | s3://b
+          clusterID: f0                      | s3://a
+          """)
+  void restoreInPlace_withTwoSchedules_readsOneThatHasThePoint(String asked, String source)
+      throws InterruptedException {
+    has(
+        OURS + "storeoperations/op",
+        "spec: {restore: {confirmClusterID: a1, %s}}".formatted(asked));
+    String schedule =
+        "{apiVersion: kvorum.io/v1beta1, kind: StoreBackupSchedule, metadata: {name: %s}, spec: {clusterRef: {name: demo}, destination: {s3: {bucket: %1$s}}}, status: {clusterID: a1, lastBackup: {revision: %d, time: '%s'}}}";
+    has(
+        OURS + "storebackupschedules?limit=10",
+        "items: [%s, %s]"
+            .formatted(
+                schedule.formatted("a", 50, "2027-01-01T00:00:00Z"),
+                schedule.formatted("b", 90, "2027-01-05T00:00:00Z")));
+
+    restoreInPlace("demo-1");
+
+    assertThat(arguments(podOfJob())).contains(source);
+  }
+
+  private void restoreInPlace(String leader) {
     var recovery =
         new RecoveryRecord(
             "u",
@@ -288,10 +330,6 @@ final class RecoveryStepsTest {
 
     new RecoverySteps(client, Demo.settings(""), new HashMap<>())
         .create(new Step.CreateJob("demo-4", "https://p", leader, "op", false, List.of(), ""));
-
-    assertThat(arguments(podOfJob()))
-        .filteredOn(each -> each.matches("--(running-accounts=true|expect-cluster-id=a1)"))
-        .hasSize(asks ? 2 : 0);
   }
 
   @Test
