@@ -2,6 +2,7 @@ package io.kvorum.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.crds.Api;
 import io.kvorum.node.backup.catalog.Ancestry;
 import io.kvorum.node.backup.catalog.ArchiveWriter;
 import io.kvorum.node.backup.catalog.BackupName;
@@ -289,7 +290,6 @@ final class FakeBucket {
         .as("a fork is taken for the future of %s", own.id())
         .isTrue();
     boolean finished = prune(cluster, grown, calls - 2);
-    // A store that was only bumped is empty again, once the backups from before that are gone.
     Timeline saved = Objects.requireNonNull(timelines.get(own.id()));
     cluster.timeline = saved.id();
     cluster.forks = ancestry().forks(saved).stream().map(Timeline::id).toList();
@@ -398,7 +398,7 @@ final class FakeBucket {
     boolean hasKeys =
         backups.isEmpty()
             || !data(backups.getLast()).writes().isEmpty()
-            || backups.getFirst().revision() != backups.getLast().revision();
+            || backups.stream().anyMatch(name -> name.revision() % Api.DEFAULT_BUMP != 1);
     return new Timeline(
         from.clusterId(),
         from.number(),
