@@ -94,15 +94,16 @@ final class RestoreDrillIT {
       String destination = BackupFixture.bucket(s3, "backups");
       String production = applyAndWrite(kubernetes, destination);
       kubernetes.kubectl("delete", "kvc,kvbs", "--all");
+      kubernetes.kubectl("delete", "pvc", "--all");
 
-      trial.applyCluster("empty");
-      applySchedule(kubernetes, "empty", destination);
+      trial.applyCluster("orders");
+      applySchedule(kubernetes, destination);
       assertThat(trial.awaitReason(SCHEDULE, "Forked"))
-          .contains("no client has written", production, "kubectl kvorum restore empty")
+          .contains("no client has written", production, "kubectl kvorum restore orders")
           .doesNotContain("supersede");
 
-      var _ = run(kubernetes, "kubectl kvorum restore empty --yes\n");
-      try (var store = new StoreContents(trial.awaitEndpoint("empty"))) {
+      var _ = run(kubernetes, "kubectl kvorum restore orders --yes\n");
+      try (var store = new StoreContents(trial.awaitEndpoint("orders"))) {
         assertThat(store.keys(store.revision())).hasSize(1);
       }
       var _ = trial.awaitReason(SCHEDULE, "BackedUp");
@@ -122,19 +123,19 @@ final class RestoreDrillIT {
     site.applyCluster(
         "orders", "bootstrap: {restore: {ifEmpty: StartEmpty, %s}}".formatted(destination));
     write(site);
-    applySchedule(in, "orders", destination);
+    applySchedule(in, destination);
     return site.await(
             SCHEDULE, "it has a backup", schedule -> schedule.path("status").has("lastBackup"))
         .at("/status/lastBackup/timeline")
         .asText();
   }
 
-  private static void applySchedule(Kubernetes in, String cluster, String destination) {
+  private static void applySchedule(Kubernetes in, String destination) {
     in.apply(
         "StoreBackupSchedule",
         "orders",
-        "clusterRef: {name: %s}, schedule: '0 0 29 2 *', deltas: {interval: 10s}, retention: {keepLast: 1}, verification: {mode: Disabled}, %s"
-            .formatted(cluster, destination));
+        "clusterRef: {name: orders}, schedule: '0 0 29 2 *', deltas: {interval: 10s}, retention: {keepLast: 1}, verification: {mode: Disabled}, %s"
+            .formatted(destination));
   }
 
   private static void write(BackupFixture site) {
