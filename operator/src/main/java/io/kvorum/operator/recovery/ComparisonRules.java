@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 public final class ComparisonRules {
 
   private static final String CHOICES =
-      "set spec.storage.existingVolumes to Ignore to restore that, which keeps the volumes, or %s to use the volumes' data"
+      "to restore that, set spec.storage.existingVolumes to Ignore until the cluster is ready, which keeps the volumes, or %s to use the volumes' data"
           .formatted(LateRestoreRules.REMOVE);
 
   private ComparisonRules() {}
