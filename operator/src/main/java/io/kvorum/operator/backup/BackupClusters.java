@@ -55,8 +55,7 @@ public final class BackupClusters {
     ClusterRecord record = cluster == null ? ClusterRecord.NONE : clusterRecord(cluster);
     ClusterSettings settings =
         ClusterSettings.of(object, policy, KeptAccess.of(object, record, List.of(), List.of()));
-    BackupSource source =
-        BackupSource.of(settings, cluster, settings.replicas() == 0 ? record : ClusterRecord.NONE);
+    BackupSource source = BackupSource.of(settings, cluster, record);
     return new Found(
         source,
         cluster != null && !cluster.isMarkedForDeletion(),

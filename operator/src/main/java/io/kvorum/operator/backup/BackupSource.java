@@ -9,7 +9,9 @@ import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.recovery.LateRestoreRules;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -57,7 +59,7 @@ public record BackupSource(
         !settings.runsEtcd(),
         obstacle(settings, status, members, clusterRecord),
         status.restoredFrom(),
-        clusterRecord);
+        settings.replicas() == 0 ? clusterRecord : ClusterRecord.NONE);
   }
 
   /// The hibernation whose members wait for a last backup.
@@ -89,6 +91,12 @@ public record BackupSource(
         ConditionList.hasReason(status.conditions(), ConditionType.AVAILABLE, Reason.FORMING);
     if (status.clusterID() == null || forming) {
       return new Finding(Reason.FORMING, cluster + " has not formed yet");
+    }
+    // This store has nothing to save, and its backup would report the real ones as a fork.
+    RecoveryRecord recovery = clusterRecord.origin().recovery();
+    if (recovery != null && LateRestoreRules.isLate(recovery)) {
+      return new Finding(
+          Reason.FORMING, cluster + " is being restored from spec.bootstrap.restore");
     }
     if (members.isEmpty() || !status.hasQuorum()) {
       return new Finding(

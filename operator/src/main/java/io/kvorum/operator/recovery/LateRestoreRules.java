@@ -149,7 +149,8 @@ public final class LateRestoreRules {
         begun.clusterRecord().withSource(known.with(attempt)), begun.reason());
   }
 
-  static boolean isLate(RecoveryRecord recovery) {
+  /// Whether the spec has asked for this restore, and no StoreOperation.
+  public static boolean isLate(RecoveryRecord recovery) {
     return recovery.requestUid().startsWith(REQUEST);
   }
 
