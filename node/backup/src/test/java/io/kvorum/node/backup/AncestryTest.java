@@ -250,7 +250,9 @@ final class AncestryTest {
     Matcher advice =
         Pattern.compile("a restore will ask.*--supersede=(\\S+) --supersede-by=([\\w-]+)")
             .matcher(String.join(" ", outcome.warnings()));
-    if (advice.find()) {
+    boolean isAdvised = advice.find();
+    assertThat(outcome.otherTimelines()).isEqualTo(isAdvised);
+    if (isAdvised) {
       production.superseded = List.of(advice.group(1).split(",", -1));
       production.by = advice.group(2);
     }
@@ -549,6 +551,7 @@ final class AncestryTest {
         .singleElement()
         .asString()
         .contains("no client", "a-1 (");
+    assertThat(empty.save(Run.DELTA).otherTimelines()).isTrue();
     assertThatThrownBy(() -> inPlace("e", OptionalLong.empty()))
         .hasMessageContainingAll("choose a timeline", "a-1 (");
 
