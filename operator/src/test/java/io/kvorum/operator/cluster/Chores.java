@@ -3,6 +3,7 @@ package io.kvorum.operator.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.Defaults;
 import io.kvorum.crds.OperationType;
 import io.kvorum.crds.Reason;
@@ -13,6 +14,7 @@ import io.kvorum.crds.StoreUserSpec;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.members.LastBackupRules;
 import io.kvorum.operator.members.RolloutRules;
+import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.MaintenanceWindow;
 import io.kvorum.operator.model.Plane;
@@ -242,8 +244,21 @@ final class Chores {
       // Without Nodes, only a member's Pod tells whether the next one may not fit.
       return;
     }
+    if (quorumGetsTheSpec()) {
+      return;
+    }
     serial++;
     pool().select("@pool" + serial);
+  }
+
+  /// Whether a Pod that the quorum needs can only start with the spec: its volume is being adopted,
+  /// or it tries an earlier edit. With a pool that lacks its node, the cluster may then stall.
+  private boolean quorumGetsTheSpec() {
+    ClusterRecord record = sim().kubernetes.clusterRecord;
+    boolean restarts =
+        !record.lastSeen().canaries().isEmpty()
+            || (record.change() != null && record.change().type() == ChangeType.UPDATE_MEMBER);
+    return record.lastSeen().podSettings() == null || (restarts && sim().store.voters().size() < 3);
   }
 
   /// Without a free node the rollout waits for the cordon, and stalls if that lasts.
