@@ -152,6 +152,15 @@ final class EtcdWithoutProofTest {
     assertThat(etcd.backupLeases()).containsKey(id).hasSize(2);
   }
 
+  @Test
+  void storeThatNoClientHasWrittenTo_getsNoLease() {
+    etcd.forkAt(1);
+
+    save(Run.FULL);
+
+    assertThat(etcd.backupLeases()).isEmpty();
+  }
+
   /// The backups of 0.1.0 have no lease either.
   @Test
   void restartAfterABackupWithoutALease_raisesNoAlarm_andThatBackupGoesAfterAWeek() {

@@ -136,8 +136,9 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, Ep
         head instanceof ChainHead.Sound sound && relation == Lineage.Relation.MATCHES
             ? OptionalLong.of(sound.newest().backup().chain())
             : OptionalLong.empty();
+    // A lease in a store without keys would pass for a client's write, and prevent a late restore.
     Long lease =
-        epochs.end() == null
+        epochs.end() == null && !full.contents().lastChanges().isEmpty()
             ? full.leases().advance(archiver.store(), catalog.directory(), newest)
             : null;
     BackupManifest made =
