@@ -2,6 +2,7 @@ package io.kvorum.suite.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.suite.docs.Page;
 import io.kvorum.suite.members.StoreContents;
 import io.kvorum.testkit.s3.S3Server;
@@ -60,15 +61,10 @@ final class RestoreDrillIT {
 
       write(trial);
       String warning =
-          trial
-              .await(SCHEDULE, "it warns", schedule -> schedule.path("status").has("warnings"))
-              .at("/status/warnings/0/message")
-              .asText();
+          fork(trial.await(SCHEDULE, "it warns", schedule -> !fork(schedule).isEmpty()));
       assertThat(warning).contains("a restore will ask", drill + "/", "deletes no backup");
       var _ = run(kubernetes, withValues(skipDrill, warning, production));
-      var _ =
-          trial.await(
-              SCHEDULE, "it is content", schedule -> !schedule.path("status").has("warnings"));
+      var _ = trial.await(SCHEDULE, "it is content", schedule -> fork(schedule).isEmpty());
       kubernetes.apply("StoreCluster", "drill", restore);
       var _ = trial.awaitEndpoint("drill");
       // A restored backup is TIMELINE/SEQUENCE/...; the drill is only named.
@@ -108,6 +104,17 @@ final class RestoreDrillIT {
       }
       var _ = trial.awaitReason(SCHEDULE, "BackedUp");
     }
+  }
+
+  /// The message of the schedule's warning `Forked`; empty if it has none.
+  private static String fork(JsonNode schedule) {
+    return schedule
+        .at("/status/warnings")
+        .valueStream()
+        .filter(warning -> warning.path("reason").asText().equals("Forked"))
+        .map(warning -> warning.path("message").asText())
+        .findFirst()
+        .orElse("");
   }
 
   /// The manual's commands, with the values that a schedule has given.
