@@ -261,7 +261,8 @@ final class Chores {
     return record.lastSeen().podSettings() == null || (restarts && sim().store.voters().size() < 3);
   }
 
-  /// Without a free node the rollout waits for the cordon, and stalls if that lasts.
+  /// Without a free node the rollout waits for the cordon, and stalls if that lasts. So does a
+  /// cluster that needs every voter, if the operator may not see that the node is cordoned.
   private void editDuringCordon() {
     world.settle();
     List<Integer> used = sim().members().stream().map(sim()::nodeOf).toList();
@@ -271,7 +272,8 @@ final class Chores {
                 node -> !used.contains(node) && sim().kubernetes.selects(sim().selector(), node));
     sim().kubernetes.cordoned.add(sim().nodeOf(pick(sim().members())));
     upgrade();
-    world.runFor(Duration.ofMinutes(random.nextInt(1, hasFreeNode ? 15 : 9)));
+    boolean losesQuorum = sim().kubernetes.hidesNodes && used.size() < 3;
+    world.runFor(Duration.ofMinutes(random.nextInt(1, hasFreeNode && !losesQuorum ? 15 : 9)));
     sim().kubernetes.cordoned.clear();
   }
 

@@ -102,6 +102,7 @@ public final class OrdinaryWorld {
     standby = random.nextInt(6) == 0 ? new CutOverSimulation() : null;
     boolean runsEtcd = random.nextInt(4) == 0;
     sim = standby != null ? standby.world : newCluster(1 + 2 * random.nextInt(3), runsEtcd);
+    sim.namesPodSettings = true;
     // A standby's data does not come from the bucket.
     sim.recoveries.restoredFrom = "";
     users = new FakeUsers(sim);
