@@ -387,9 +387,10 @@ final class Chores {
         () -> world.backups.observe().savedRevision() == world.backups.cluster().data.revision());
   }
 
-  /// No pass runs meanwhile, and the new one remembers nothing.
+  /// No pass runs meanwhile, and the new one remembers nothing. Ten minutes without a quorum are a
+  /// stall, whether an operator runs or not.
   private void restartOperator() {
-    sim().tick(Duration.ofSeconds(random.nextInt(5, 900)));
+    sim().tick(Duration.ofSeconds(random.nextInt(5, sim().hasQuorum() ? 900 : 300)));
     sim().space.restartOperator();
   }
 
