@@ -1,7 +1,11 @@
 package io.kvorum.operator.backup;
 
 import io.kvorum.crds.BackupVerification;
+import io.kvorum.crds.RunPhase;
+import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupStatus;
+import io.kvorum.operator.jobs.CtlJob;
+import io.kvorum.operator.kubernetes.SavedStatus;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +42,17 @@ public record ArchiveCoverage(
 
   @Nullable BackupVerification verification() {
     return newest == null ? null : newest.verified();
+  }
+
+  /// Whether a StoreBackup has added its data to the same timeline in the same place.
+  boolean isExtendedBy(StoreBackup backup) {
+    StoreBackupStatus result = SavedStatus.withoutCopy(backup);
+    return newest != null
+        && !backup.isMarkedForDeletion()
+        && result.phase() == RunPhase.SUCCEEDED
+        && result.unconfirmed() == null
+        && Objects.equals(result.timeline(), newest.timeline())
+        && location.equals(CtlJob.location(backup.getSpec().destination()));
   }
 
   /// Whether there is a backup at this location.

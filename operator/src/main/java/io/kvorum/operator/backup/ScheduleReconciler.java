@@ -221,8 +221,10 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
               metadata(schedule, ScheduleState.stateName(schedule), inherited),
               next);
     }
+    long savedByHand = savedByHand(schedule, next.coverage());
     StoreBackupScheduleStatus status =
-        ScheduleStatusBuilder.of(settings, observed, decision, before).withWarnings(ofPlaces);
+        ScheduleStatusBuilder.of(settings, observed, decision, savedByHand, before)
+            .withWarnings(ofPlaces);
     schedule.setStatus(status);
     StoreBackupSchedule saved =
         status.equals(before) ? schedule : client.resource(schedule).updateStatus();
@@ -317,6 +319,16 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
             new ObservedSchedule.Run(
                 each.getMetadata().getName(), each.getSpec(), SavedStatus.withoutCopy(each)))
         .toList();
+  }
+
+  /// The highest revision that a StoreBackup of no schedule has added to the schedule's timeline.
+  /// It is not remembered, because deleting that StoreBackup may delete its data.
+  private long savedByHand(StoreBackupSchedule schedule, ArchiveCoverage coverage) {
+    return Pages.list(backups(schedule).withoutLabel(Labels.SCHEDULE))
+        .filter(coverage::isExtendedBy)
+        .mapToLong(each -> Objects.requireNonNullElse(SavedStatus.withoutCopy(each).revision(), 0L))
+        .max()
+        .orElse(0);
   }
 
   /// Of the schedules with one cluster and destination, the one that has backups there goes on, or

@@ -29,29 +29,40 @@ public final class ScheduleStatusBuilder {
   private final ObservedSchedule observed;
   private final ScheduleDecision decision;
   private final ArchiveCoverage coverage;
+  private final long savedRevision;
   private final ConditionList conditions;
 
   private ScheduleStatusBuilder(
       ScheduleSettings settings,
       ObservedSchedule observed,
       ScheduleDecision decision,
+      long savedByHand,
       ConditionList conditions) {
     this.settings = settings;
     this.observed = observed;
     this.decision = decision;
     this.coverage = decision.memory().coverage();
+    this.savedRevision =
+        Math.max(
+            savedByHand,
+            Optional.ofNullable(coverage.newest()).map(StoreBackupStatus::revision).orElse(0L));
     this.conditions = conditions;
   }
 
+  /// Computes the status.
+  ///
+  /// @param savedByHand the highest revision that other StoreBackups have added to the schedule's
+  ///   timeline, or 0
   public static StoreBackupScheduleStatus of(
       ScheduleSettings settings,
       ObservedSchedule observed,
       ScheduleDecision decision,
+      long savedByHand,
       @Nullable StoreBackupScheduleStatus before) {
     var conditions =
         new ConditionList(
             before == null ? null : before.conditions(), settings.generation(), observed.now());
-    return new ScheduleStatusBuilder(settings, observed, decision, conditions).build();
+    return new ScheduleStatusBuilder(settings, observed, decision, savedByHand, conditions).build();
   }
 
   /// The status of a schedule that cannot be planned. It keeps what is known of its last backup,
@@ -84,7 +95,6 @@ public final class ScheduleStatusBuilder {
         Objects.requireNonNullElse(coverage.newest(), StoreBackupStatus.EMPTY);
     List<Finding> warnings =
         Stream.concat(settings.warnings().stream(), otherTimelines(newest).stream()).toList();
-    long saved = Objects.requireNonNullElse(newest.revision(), 0L);
     OptionalLong revision =
         observed.revision().isPresent() ? observed.revision() : observed.source().lastRevision();
     return new StoreBackupScheduleStatus(
@@ -99,7 +109,7 @@ public final class ScheduleStatusBuilder {
         newest.verified(),
         newest.oldestRevision(),
         newest.oldestTime(),
-        revision.isPresent() ? Math.max(0, revision.getAsLong() - saved) : null,
+        revision.isPresent() ? Math.max(0, revision.getAsLong() - savedRevision) : null,
         due(BackupType.FULL),
         due(BackupType.VERIFIED));
   }
@@ -147,7 +157,7 @@ public final class ScheduleStatusBuilder {
           new Finding(
               Reason.BACKED_UP,
               "revision %d is saved in %s%s"
-                  .formatted(newest.revision(), coverage.location(), warning)));
+                  .formatted(savedRevision, coverage.location(), warning)));
     } else if (decision.memory().current() != null || decision.memory().fullDueSince() != null) {
       conditions.add(
           Readiness.RECONCILING,

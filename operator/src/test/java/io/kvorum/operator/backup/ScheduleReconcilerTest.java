@@ -1,6 +1,7 @@
 package io.kvorum.operator.backup;
 
 import static io.kvorum.operator.backup.BackupReconcilerTest.BUCKET;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -114,6 +115,42 @@ final class ScheduleReconcilerTest {
     Map<String, MetricShape> manual = MetricShape.inManual(ProjectRoot.find());
     manual.keySet().removeIf(name -> !name.startsWith("kvorum_backup_"));
     assertThat(MetricShape.inScrape(String.join("\n", metrics()))).isEqualTo(manual);
+  }
+
+  @ParameterizedTest(name = "bucket {0}, timeline {1}")
+  @CsvSource({"safe,c1-2,11", "other,c1-2,7", "safe,c1-3,7"})
+  void backupMadeByHand_countsInTheSamePlaceAndTimeline_whileItExists(
+      String bucket, String timeline, long saved) {
+    StoreBackupSchedule schedule = afterFirstBackup(UNVERIFIED);
+    world.reconcile();
+    world.revisions.note("demo-2.demo-peer.test.svc", "c1", 12);
+    StoreBackup byHand = world.backup("now", BUCKET.replace("safe", bucket));
+    world.reconcile();
+
+    world.end(0, BackupWorld.RESULT.replace(": 7,", ": 11,").replace("c1-2", timeline));
+
+    assertThat(world.ready(byHand)).contains("revision 11 is saved");
+    assertThat(world.ready(schedule))
+        .isEqualTo("BackedUp: revision %d is saved in s3://safe", saved);
+    assertThat(unarchived(schedule)).isEqualTo(12 - saved);
+
+    world.client.resource(byHand).delete();
+    world.reconcile();
+    assertThat(unarchived(schedule)).isEqualTo(5);
+  }
+
+  private long unarchived(StoreBackupSchedule schedule) {
+    return requireNonNull(world.client.resource(schedule).get().getStatus().unarchivedRevisions());
+  }
+
+  @Test
+  void forgedResultOfABackupMadeByHand_isNotCounted() {
+    StoreBackupSchedule schedule = afterFirstBackup(UNVERIFIED);
+    world.forgeSuccess(world.backup("now", BUCKET));
+
+    world.reconcile();
+
+    assertThat(world.ready(schedule)).isEqualTo("BackedUp: revision 7 is saved in s3://safe");
   }
 
   @Test

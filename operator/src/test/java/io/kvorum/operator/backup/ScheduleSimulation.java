@@ -128,7 +128,7 @@ final class ScheduleSimulation {
         SchedulePlanner.next(settings, StoreStates.read(state, "u", ScheduleState.class), observed);
     state = new StoreState();
     state.setSpec(StoreStates.spec("u", decision.memory()));
-    status = ScheduleStatusBuilder.of(settings, observed, decision, status);
+    status = ScheduleStatusBuilder.of(settings, observed, decision, 0, status);
     if (!diesBeforeCreating) {
       runs.removeIf(run -> decision.delete().contains(run.name()));
       decision.create().ifPresent(this::create);
