@@ -49,11 +49,18 @@ public final class TenantRules {
       if (why.isEmpty()) {
         valid.add(entry);
       } else if (fault == null) {
+        boolean keepsPrefix =
+            stored(settings, listed, store, isRestored).containsKey(entry.namespace());
         fault =
             new Finding(
                 Reason.INVALID_TENANT,
-                "spec.auth.tenants: %s %s; its last valid entry stays in force"
-                    .formatted(entry.namespace(), why.get()));
+                "spec.auth.tenants: %s %s; %s"
+                    .formatted(
+                        entry.namespace(),
+                        why.get(),
+                        keepsPrefix
+                            ? "its last valid entry stays in force"
+                            : "it has no prefix meanwhile"));
       }
     }
     SortedMap<String, TenantLimits> tenants =

@@ -58,6 +58,9 @@ final class TenantKeysTest {
       assertThat(seen.tenants().fault()).asString().contains(fault, "existingKeys: Adopt");
       assertThat(seen.tenants().byNamespace().values())
           .allMatch(kept -> ("tenant:a:" + kept.getPrefix().toStringUtf8()).equals(role));
+      assertThat(String.valueOf(seen.tenants().fault()).contains("stays in force"))
+          .as("whether the message speaks of an earlier entry")
+          .isEqualTo(!seen.tenants().byNamespace().isEmpty());
     }
   }
 
