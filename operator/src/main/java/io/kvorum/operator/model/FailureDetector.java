@@ -303,15 +303,32 @@ public final class FailureDetector {
     return ofExit(pod)
         .orElseGet(() -> {
           if (s.isCrashLooping(member)) {
-            return ownFault(Reason.RESTARTING, "it is crash-looping", logs());
+            return mayBeUnfilled()
+                ? needsOwner(Reason.RESTARTING, "it is crash-looping", afterExit())
+                : ownFault(Reason.RESTARTING, "it is crash-looping", logs());
           }
           if (pod.restarts() > 0 || pod.exitCode().isPresent()) {
-            return waits(Reason.RESTARTING, "its container has exited", logs());
+            return waits(Reason.RESTARTING, "its container has exited", afterExit());
           }
           return pod.phase() == PodState.Phase.RUNNING
               ? waits(Reason.NOT_RESPONDING, "it is not responding", logs())
               : waits(Reason.STARTING, "it is starting", describe());
         });
+  }
+
+  /// Whether the only adopted volume may be one that a failed restore has left. Its claim stays
+  /// marked as redundant until a member has run on it.
+  private boolean mayBeUnfilled() {
+    return s.isNeverSeen()
+        && s.observed().members().size() == 1
+        && s.observed().leftovers().redundant().contains(member.name());
+  }
+
+  private String afterExit() {
+    return mayBeUnfilled()
+        ? "if an earlier cluster with this name never finished its restore, this volume is empty: delete the StoreCluster and PersistentVolumeClaim %s, and create the cluster again; otherwise %s"
+            .formatted(member.name(), logs())
+        : logs();
   }
 
   /// Diagnoses a Kvorum member by its exit code; empty if the code names no cause.

@@ -356,7 +356,7 @@ final class PlanScript {
                 .filter(volumes -> !volumes.isEmpty())
                 .map(volumes -> List.of(volumes.split(",", -1)))
                 .toList()),
-        List.of(),
+        Optional.ofNullable(cluster.get("redundant")).map(List::of).orElse(List.of()),
         members.stream().filter(m -> m.record().otherData()).map(ObservedMember::name).toList());
   }
 
@@ -364,7 +364,7 @@ final class PlanScript {
     String[] change = cluster.getOrDefault("op", "").split(":", -1);
     return new ClusterRecord(
         formed,
-        formed ? "c1" : null,
+        formed && !cluster.containsKey("neverSeen") ? "c1" : null,
         Integer.parseInt(cluster.getOrDefault("serial", "3")),
         change.length < 2
             ? null
