@@ -241,12 +241,20 @@ public final class Ownership {
   static boolean mayHoldData(PersistentVolumeClaim claim) {
     var spec = claim.getSpec();
     return !claim.isMarkedForDeletion()
+        && !awaitsRestore(claim)
         && (claim.getStatus() == null
             || !"Pending".equals(claim.getStatus().getPhase())
             || spec.getVolumeName() != null
             || spec.getSelector() != null
             || spec.getDataSource() != null
             || spec.getDataSourceRef() != null);
+  }
+
+  /// Whether the claim has at most a copy of a backup. An operator that does not know this mark may
+  /// have started the member, but has then removed the other one.
+  private static boolean awaitsRestore(PersistentVolumeClaim claim) {
+    return Stream.of(Labels.AWAITS_RESTORE, Labels.REDUNDANT)
+        .allMatch(mark -> PodMapper.annotation(claim, mark).equals("true"));
   }
 
   private <T extends HasMetadata> Stream<T> orphans(ClusterSettings settings, Class<T> type) {

@@ -23,6 +23,7 @@ import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.OperationRequest;
 import io.kvorum.operator.model.RestoreJobState;
 import io.kvorum.operator.model.Scheme;
@@ -252,6 +253,7 @@ public final class StepExecutor {
     if (!storedRecord(settings).origin().equals(view.observed().clusterRecord().origin())) {
       return new StepOutcome.NotApplied("a restore or recovery has moved on in the meantime");
     }
+    endRestore(settings, view.observed(), step.member());
     ClusterSettings used = settings.forPod(step);
     try {
       return PodTemplate.fault(used)
@@ -330,6 +332,9 @@ public final class StepExecutor {
         .ifPresent(id -> claim.getMetadata().getAnnotations().put(Labels.RESTORED_FROM, id));
     if (step.redundant()) {
       claim.getMetadata().getAnnotations().put(Labels.REDUNDANT, "true");
+      if (!view.observed().clusterRecord().bootstrapped()) {
+        claim.getMetadata().getAnnotations().put(Labels.AWAITS_RESTORE, "true");
+      }
     }
     return create(settings, claim);
   }
@@ -397,6 +402,21 @@ public final class StepExecutor {
             .inNamespace(namespace)
             .withName(name)
             .patch(merge(), patch));
+  }
+
+  /// A restored claim loses its mark before a Pod runs on it, so a marked one has no client's
+  /// write.
+  private void endRestore(ClusterSettings settings, ObservedState observed, String name) {
+    observed.members().stream()
+        .filter(member -> member.name().equals(name) && member.seed())
+        .filter(_ -> observed.leftovers().redundant().contains(name))
+        .flatMap(member -> Stream.ofNullable(member.record().volumeUid()))
+        .forEach(uid ->
+            annotate(
+                settings.naming().namespace(),
+                name,
+                uid,
+                "{\"%s\":null}".formatted(Labels.AWAITS_RESTORE)));
   }
 
   private StepOutcome annotate(String namespace, String claim, String uid, String annotations) {

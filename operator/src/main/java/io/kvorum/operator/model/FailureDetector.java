@@ -316,8 +316,8 @@ public final class FailureDetector {
         });
   }
 
-  /// Whether the only adopted volume may be one that a failed restore has left. Its claim stays
-  /// marked as redundant until a member has run on it.
+  /// Whether the only adopted volume may be one that a failed restore of 0.1.0 has left. Its claim
+  /// stays marked as redundant until a member has run on it.
   private boolean mayBeUnfilled() {
     return s.isNeverSeen()
         && s.observed().members().size() == 1

@@ -85,6 +85,9 @@ public final class Labels {
   /// On a claim: `true` if the store has all its writes. Its member has yet to vote, or has left.
   public static final String REDUNDANT = "kvorum.io/redundant";
 
+  /// On the first member's claim: `true` until its restore has ended, and it gets a Pod.
+  public static final String AWAITS_RESTORE = "kvorum.io/awaits-restore";
+
   /// On a claim: a hash of the `spec.bootstrap.restore` that its cluster was restored from.
   public static final String RESTORED_FROM = "kvorum.io/restored-from";
 

@@ -111,6 +111,19 @@ public final class StepExecutorTest {
   }
 
   @Test
+  void claimOfAnUnfinishedRestore_isNoData_untilAnyOperatorHasConfirmedIt() {
+    var claim = ClusterObjects.volume(SETTINGS, "demo-1", 1, Scheme.HTTP);
+    Map<String, String> marks = claim.getMetadata().getAnnotations();
+
+    marks.put("kvorum.io/redundant", "true");
+    assertThat(Ownership.mayHoldData(claim)).isTrue();
+    marks.put("kvorum.io/awaits-restore", "true");
+    assertThat(Ownership.mayHoldData(claim)).isFalse();
+    marks.remove("kvorum.io/redundant");
+    assertThat(Ownership.mayHoldData(claim)).isTrue();
+  }
+
+  @Test
   void marks_reachOnlyTheObservedClaim() throws InterruptedException {
     String claim = CORE + "persistentvolumeclaims/demo-1";
     var volume = ClusterObjects.volume(SETTINGS, "demo-1", 1, Scheme.HTTP);

@@ -84,6 +84,28 @@ final class RestoreMistakesIT {
     }
   }
 
+  @Test
+  void installAfterAFailedRestore_restores_andTheNextOneAdoptsThatVolume() throws IOException {
+    try (S3Server s3 = new S3Server(directory)) {
+      String right = saveAndLoseEverything(s3);
+      apply("Adopt", right.replace("bucket: backups", "bucket: bakcups"));
+      assertThat(trial.awaitReason(CLUSTER, "RestoreFailed")).contains("bakcups");
+      uninstall();
+
+      apply("Adopt", right);
+      assertThat(awaitValue()).isEqualTo("good");
+      assertThat(kubernetes.kubectl("get", "pvc/orders-1", "-o", "yaml"))
+          .contains("awaits-restore");
+      assertThat(kubernetes.kubectl("get", "pvc/orders-2", "-o", "yaml"))
+          .doesNotContain("awaits-restore");
+
+      ctl("put key better");
+      uninstall();
+      apply("Adopt", right);
+      assertThat(awaitValue()).isEqualTo("better");
+    }
+  }
+
   /// Returns the destination, whose newest backup has revision 2.
   private String saveAndLoseEverything(S3Server s3) throws IOException {
     var _ = s3.createBucket("backups");
