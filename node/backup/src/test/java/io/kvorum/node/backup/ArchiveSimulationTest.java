@@ -15,7 +15,6 @@ import io.kvorum.node.backup.retention.RetentionPolicy;
 import io.kvorum.node.backup.save.BackupOutcome;
 import io.kvorum.node.backup.save.BackupRequest;
 import io.kvorum.testkit.Seeds;
-import java.io.Serial;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -51,11 +50,6 @@ final class ArchiveSimulationTest {
     if (System.getProperty("seed") == null && System.getProperty("seeds") == null) {
       assertThat(seen).contains("killed", "second writer", "fork", "DAMAGED", "OUT_OF_RANGE");
     }
-  }
-
-  /// Ends a run as SIGKILL would: nothing catches it.
-  private static final class Kill extends Error {
-    @Serial private static final long serialVersionUID = 1;
   }
 
   private static final class World {

@@ -16,6 +16,7 @@ import io.kvorum.node.backup.save.BackupRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -119,6 +120,37 @@ final class EtcdWithoutProofTest {
     assertThat(fixture.catalog().backups()).hasSize(1);
   }
 
+  @ParameterizedTest(name = "{0}, then an old volume: {1}")
+  @CsvSource({
+    "FULL,false",
+    "FULL,true",
+    "DELTA,false",
+    "DELTA,true",
+    "VERIFY,false",
+    "VERIFY,true"
+  })
+  void runThatIsKilledAtAnyCall_leavesTheProofRight(Run run, boolean isOldVolume) {
+    boolean wasKilled = true;
+    for (int call = 1; wasKilled; call++) {
+      startEtcd();
+      save(Run.FULL);
+      put("only copy", 1);
+      put("heartbeat", 3);
+      save(Run.FULL);
+      restartAndWrite();
+      wasKilled = saveUntil(call, run);
+
+      if (isOldVolume) {
+        etcd.forkAt(2);
+        put("heartbeat", 12);
+      }
+      restartAndWrite();
+
+      assertThat(save(Run.FULL).fork().isEmpty()).as("call %d", call).isEqualTo(!isOldVolume);
+      assertThat(isOldVolume || etcd.backupLeases().size() == 1).as("call %d", call).isTrue();
+    }
+  }
+
   @Test
   void deletionOfTheLastBackup_raisesNoAlarm() {
     put("heartbeat", 3);
@@ -182,6 +214,26 @@ final class EtcdWithoutProofTest {
     }
 
     assertThat(fixture.catalog().backups()).hasSize(1);
+  }
+
+  /// Returns whether the run has come to that call of etcd or of the destination, and was killed.
+  private boolean saveUntil(int call, Run run) {
+    var left = new AtomicInteger(call);
+    etcd.atCall =
+        () -> {
+          if (left.decrementAndGet() == 0) {
+            throw new Kill();
+          }
+        };
+    fixture.destination.atCall = etcd.atCall;
+    try {
+      save(run);
+      return false;
+    } catch (Kill _) {
+      return true;
+    } finally {
+      left.set(0);
+    }
   }
 
   private void restartAndWrite() {
