@@ -2314,9 +2314,10 @@ spec:
                 properties:
                   ancestors:
                     description: 'What this cluster continues, newest first: its former
-                      IDs, and each restored backup as TIMELINE/SEQUENCE/REVISION/NEW-REVISION.
-                      Its backups note them. A bare TIMELINE is an ancestor of the
-                      backup that the cluster started from.'
+                      IDs, and each restored backup as TIMELINE/SEQUENCE/REVISION/NEW-REVISION,
+                      with TIMELINE/at/HASH for the place of its cluster. Its backups
+                      note them. A bare TIMELINE is an ancestor of the backup that
+                      the cluster started from.'
                     items:
                       type: string
                     type: array

@@ -20,10 +20,10 @@ public record RestoredData(
     @Required @JsonPropertyDescription("How long the restore took.") String restoreDuration,
     @JsonPropertyDescription("Why the data may not be what was expected.") @Nullable String warning,
     @JsonPropertyDescription(
-            "What this cluster continues, newest first: its former IDs, and each restored backup as TIMELINE/SEQUENCE/REVISION/NEW-REVISION. Its backups note them. A bare TIMELINE is an ancestor of the backup that the cluster started from.")
+            "What this cluster continues, newest first: its former IDs, and each restored backup as TIMELINE/SEQUENCE/REVISION/NEW-REVISION, with TIMELINE/at/HASH for the place of its cluster. Its backups note them. A bare TIMELINE is an ancestor of the backup that the cluster started from.")
         @Nullable List<String> ancestors) {
 
-  private static final int MAX_ANCESTORS = 16;
+  private static final int MAX_ANCESTORS = 24;
 
   /// The same data, as the successor of these clusters too. Bare timelines matter only before the
   /// first start, and must not crowd out the others.

@@ -286,7 +286,7 @@ public final class RecoveryObserver {
 
   private static RestoredData data(JsonNode result, JobFields fields) {
     List<String> ancestors =
-        Stream.of("ancestor", "earlierTimelines")
+        Stream.of("ancestor", "ancestorSite", "earlierTimelines")
             .filter(result::hasNonNull)
             .flatMap(field -> Stream.of(result.path(field).asText().split(",", -1)))
             .toList();

@@ -213,6 +213,7 @@ final class FakeBucket {
     cluster.restoredBackups = source.backups();
     cluster.ancestors.add(
         "%s/%d/%d/%3$d".formatted(source.id(), backup.sequence(), backup.revision()));
+    cluster.ancestors.add(source.location());
     return cluster;
   }
 

@@ -143,6 +143,6 @@ final class FakeRestoreJobs {
 
   private static void bump(FakeBucket.Cluster cluster, long revision) {
     cluster.data = new FakeBucket.Data(cluster.data.writes(), revision, cluster.data.savedAt());
-    cluster.ancestors.replaceAll(text -> text.replaceFirst("\\d+$", Long.toString(revision)));
+    cluster.ancestors.replaceAll(text -> text.replaceFirst("(?<=\\d/)\\d+$", "" + revision));
   }
 }

@@ -234,7 +234,7 @@ final class ObserverTest {
             status:
               containerStatuses:
                 - name: store
-                  state: {terminated: {exitCode: 0, message: '{"revision": 7, "clusterID": "b2", "time": "1970-01-01T00:00:00Z", "restoreSeconds": 1.5, "warning": "w", "ancestor": "c-1/1/7/7", "earlierTimelines": "a-1,b-1"}'}}
+                  state: {terminated: {exitCode: 0, message: '{"revision": 7, "clusterID": "b2", "time": "1970-01-01T00:00:00Z", "restoreSeconds": 1.5, "warning": "w", "ancestor": "c-1/1/7/7", "ancestorSite": "c-1/at/0f", "earlierTimelines": "a-1,b-1"}'}}
         """);
     has(
         "/apis/kvorum.io/v1beta1/namespaces/default/storebackups?limit=10",
@@ -255,7 +255,13 @@ final class ObserverTest {
             new RestoreJobState.Succeeded(
                 "j",
                 new RestoredData(
-                    "", 7, Instant.EPOCH, "b2", "1500ms", "w", List.of("c-1/1/7/7", "a-1", "b-1")),
+                    "",
+                    7,
+                    Instant.EPOCH,
+                    "b2",
+                    "1500ms",
+                    "w",
+                    List.of("c-1/1/7/7", "c-1/at/0f", "a-1", "b-1")),
                 new RestoreJobState.Room("node-1", "t1", false, Instant.EPOCH)));
     assertThat(seen.recovery().highestRevision()).isEqualTo(9);
     assertThat(seen.leftovers().pods())

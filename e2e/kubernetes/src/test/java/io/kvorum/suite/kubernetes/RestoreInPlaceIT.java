@@ -153,7 +153,9 @@ final class RestoreInPlaceIT {
           applyFromGit(BackupFixture.bucket(s3, "git"));
         }
       }
-      assertThat(kubernetes.storeCluster("git").at("/status/restoredFrom/ancestors")).hasSize(3);
+      JsonNode ancestors = kubernetes.storeCluster("git").at("/status/restoredFrom/ancestors");
+      assertThat(ancestors).hasSize(4);
+      assertThat(ancestors.get(1).asText()).matches("\\p{XDigit}+-1/at/\\p{XDigit}{8}");
       trial.awaitSaved("git", 1);
     }
   }

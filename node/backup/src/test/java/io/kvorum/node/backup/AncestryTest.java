@@ -91,6 +91,7 @@ final class AncestryTest {
               + source.revision()
               + "/"
               + source.revision());
+      copy.ancestors.add(source.location());
       return copy;
     }
 
@@ -1057,6 +1058,32 @@ final class AncestryTest {
     assertThat(backups("a-1")).isEmpty();
     assertThat(doubts("b-1")).noneMatch(text -> text.contains("is a copy"));
     assertThat(doubts("d-1")).anyMatch(text -> text.contains("d-1 is a copy of a-1"));
+  }
+
+  @ParameterizedTest(name = "at home: {0}")
+  @ValueSource(booleans = {true, false})
+  void restoredCluster_inANewDestination_isDoubtedOnlyAtAnotherSite(boolean isAtHome) {
+    Cluster copy = isAtHome ? production.restored("b").atHome() : production.restored("b");
+    copy.live(1);
+
+    fixture = new ArchiveFixture(directory);
+    copy.live(1);
+
+    assertThat(doubts("b-1")).hasSize(isAtHome ? 0 : 1);
+  }
+
+  @Test
+  void restoreInPlace_atAnUnknownSite_isNotDoubtedInANewDestination() {
+    fixture = new ArchiveFixture(directory);
+    production.site = "";
+    production.live(1);
+    production.ancestors.addAll(production.restored("b").ancestors);
+    production.restoreInPlace("b", production.store.revision());
+
+    fixture = new ArchiveFixture(directory);
+    production.live(1);
+
+    assertThat(doubts("b-1")).isEmpty();
   }
 
   @ParameterizedTest(name = "cloned: {0}, wanted: {1}")

@@ -308,6 +308,7 @@ sealed interface RestoreSource extends AutoCloseable {
               .orElseThrow();
       report.put(
           "ancestor", catalog.directory().timeline() + "/" + sequence + "/" + target.revision());
+      report.put("ancestorSite", catalog.timeline().location());
       report.put("uri", catalog.directory().uri(last.dataObject()));
       report.put("time", target.time().toString());
     }

@@ -32,7 +32,7 @@ public record Ancestor(
     SAME_SITE("same-site"),
     /// The parent, whose cluster may live on.
     OTHER_SITE("other-site"),
-    /// The parent, which had no backup in this destination.
+    /// The parent, which had no backup in this destination, and was not known to be at this site.
     ABSENT("absent"),
     /// A person has given it up.
     SUPERSEDED("superseded");

@@ -79,7 +79,7 @@ public final class ArchiveListing {
             .toList();
     if (wanted.isEmpty() && !missing.isEmpty()) {
       doubts.add(
-          "timeline %s is a copy of %s, whose backups are not in this destination; that is to be expected if you have changed the destination, and otherwise these may be the backups of a drill, so check the data"
+          "timeline %s is a copy of %s, whose backups are not in this destination; that is to be expected after a move to a new place and destination, and otherwise these may be the backups of a drill, so check the data"
               .formatted(found.directory().timeline(), String.join(", ", missing)));
     }
     catalogs.values().stream()

@@ -79,11 +79,13 @@ public record Parents(
     if (parent.isEmpty() && isRecorded) {
       return Optional.empty();
     }
+    String here = own.locationOf(id);
+    boolean wasHere = !here.isEmpty() && writer.ancestors().contains(here);
     return Optional.of(
         new Ancestor(
             parent
                 .map(each -> own.sharesSiteWith(each) ? Kind.SAME_SITE : Kind.OTHER_SITE)
-                .orElse(Kind.ABSENT),
+                .orElse(wasHere ? Kind.SAME_SITE : Kind.ABSENT),
             id,
             Long.parseLong(parts.group(2)),
             Long.parseLong(parts.group(3)),

@@ -42,6 +42,19 @@ public record Timeline(
     return id() + "/" + sequence() + "/" + revision();
   }
 
+  /// What a restore reports of this timeline's site, or of its writer if the site is unknown. It is
+  /// empty if both are. By it, a copy knows its parent's site in a destination that lacks the
+  /// parent.
+  public String location() {
+    return locationOf(id());
+  }
+
+  /// The [#location] that another timeline would have at the site of this one.
+  String locationOf(String timeline) {
+    String place = site.isEmpty() ? writer : site;
+    return place.isEmpty() ? "" : timeline + "/at/" + BackupName.tag(place);
+  }
+
   /// Whether the clusters of two timelines cannot exist at once.
   boolean sharesSiteWith(Timeline other) {
     return sharesWriterWith(other) || (!site.isEmpty() && site.equals(other.site));
