@@ -93,7 +93,7 @@ final class CpuLimitIT {
   private static LocalKubernetes start(Path directory) throws Exception {
     ControlGroup.needsLimits();
     return LocalKubernetes.start(
-        directory.resolve("state"), up -> up.with("--no-operator", "--warm-up").asShipped());
+        directory.resolve("state"), up -> up.with("--no-operator").asShipped());
   }
 
   private void installOperator(LocalKubernetes kubernetes) throws Exception {

@@ -12,8 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// An installation by Helm, with none of the savings of the other tests. Both charts have their
-/// default values, apart from TLS for clients. The JVMs have the shipped flags, and members warm
-/// up.
+/// default values, apart from TLS for clients. The JVMs have the shipped flags.
 @Tag("kubernetes")
 final class ProductionDefaultsIT {
 
@@ -23,7 +22,7 @@ final class ProductionDefaultsIT {
   void cluster_warmsUp_replacesItsLeader_andIsBackedUp(@TempDir Path directory) throws Exception {
     try (var kubernetes =
         LocalKubernetes.start(
-            directory.resolve("state"), up -> up.with("--no-operator", "--warm-up").asShipped())) {
+            directory.resolve("state"), up -> up.with("--no-operator").asShipped())) {
       Chart.OPERATOR.install(kubernetes.kubeconfig(), "{}", "--wait");
       String manifest = Chart.CLUSTER.render("spec: {tls: {client: {source: None}}}");
       try (var cluster = new ClusterFixture(kubernetes, "demo", 3, manifest)) {
@@ -56,7 +55,7 @@ final class ProductionDefaultsIT {
         () -> kubernetes.kubectl("logs", member).contains("ended the warm-up"));
     assertThat(kubernetes.kubectl("logs", member))
         .containsPattern(
-            "ended the warm-up.*(the code is compiled|the time is over|clients have come)");
+            "ended the warm-up.*(the code is compiled|the time is over|clients have come|no warm member)");
   }
 
   private static void assertRunsAsShipped(Kubernetes kubernetes, String member) throws IOException {

@@ -28,7 +28,9 @@ final class UpgradeStoryIT {
     Release last = Releases.last();
     Release next = checkout();
     assertThat(next.version()).as("the version of this checkout").isNotEqualTo(last.version());
-    try (var kubernetes = LocalKubernetes.start(directory.resolve("state"), "--no-operator");
+    // The members of 0.1.0 warm up at every start, which takes a core for 30 s.
+    try (var kubernetes =
+            LocalKubernetes.start(directory.resolve("state"), "--no-operator", "--no-warm-up");
         var shop = kubernetes.withNamespace("shop")) {
       kubernetes.addImagesOf(last);
       try (var story =

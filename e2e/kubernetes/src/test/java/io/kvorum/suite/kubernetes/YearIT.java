@@ -66,8 +66,7 @@ final class YearIT {
     return Boolean.getBoolean("suite.kubernetes")
         ? new RealKubernetes()
         : LocalKubernetes.start(
-            state,
-            up -> up.with("--no-operator", "--warm-up", "--nodes=" + NODES.size()).asShipped());
+            state, up -> up.with("--no-operator", "--nodes=" + NODES.size()).asShipped());
   }
 
   private static void labelNodes(Kubernetes kubernetes) {

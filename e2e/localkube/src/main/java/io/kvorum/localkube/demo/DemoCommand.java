@@ -42,7 +42,7 @@ public final class DemoCommand implements Callable<Integer> {
     Path directory = Files.createTempDirectory("kvorum-demo");
     out.println("starting Kubernetes");
     var kubernetes =
-        new LocalKube(directory, programs, LocalKube.DEFAULT_NODES, /* warmsUp= */ false);
+        new LocalKube(directory, programs, LocalKube.DEFAULT_NODES, /* warmsUp= */ true);
     var closed = new AtomicBoolean();
     Thread atExit = Thread.ofPlatform().unstarted(() -> leave(kubernetes, directory, closed));
     Runtime.getRuntime().addShutdownHook(atExit);

@@ -31,7 +31,7 @@ public final class Kubelet implements AutoCloseable {
   /// What the kubelet uses of this machine.
   ///
   /// @param s3Url where Pods find S3 unless they name another endpoint
-  /// @param warmsUp whether members keep their warm-up, which takes a core each
+  /// @param warmsUp whether members keep their warm-up, which takes a core each under load
   public record Machine(
       ImageCatalogue images,
       Addresses addresses,

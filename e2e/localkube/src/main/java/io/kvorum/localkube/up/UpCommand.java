@@ -51,7 +51,11 @@ public final class UpCommand implements Callable<Integer> {
 
   @Option(
       names = "--warm-up",
-      description = "Let members warm up, as in production. Each start then takes a core for 30 s.")
+      negatable = true,
+      defaultValue = "true",
+      fallbackValue = "true",
+      description =
+          "Let members that start under a heavy load warm up, as in production (default: true).")
   private boolean warmsUp;
 
   @Option(
@@ -117,8 +121,8 @@ public final class UpCommand implements Callable<Integer> {
     if (noOperator) {
       arguments.add("--no-operator");
     }
-    if (warmsUp) {
-      arguments.add("--warm-up");
+    if (!warmsUp) {
+      arguments.add("--no-warm-up");
     }
     return arguments;
   }

@@ -2,74 +2,140 @@ package io.kvorum.suite.members;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.proto.etcd.RangeRequest;
+import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Http;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A member with `--warm-up` is ready late, but votes and serves at once.
+/// A member with `--warm-up` is ready late while warm members take a heavy load, but votes and
+/// serves at once.
 @Tag("store")
 final class WarmUpIT {
   private static final Duration BOUND = Duration.ofMinutes(3);
+  private static final String NEEDLESS = "no warm member has a heavy load";
 
   @TempDir private Path directory;
 
   @Test
-  void follower_isNotReadyUntilItIsWarm_andLeavesNoTrace() throws IOException {
+  void follower_isHeldBackOnlyUnderLoad_andLeavesNoTrace() throws Exception {
     Path scratch = Files.createDirectory(directory.resolve("scratch"));
-    try (var cluster = MemberCluster.plain(Product.KVORUM, directory, 2, false)) {
-      start(cluster, "-Xmx512m -Djava.io.tmpdir=" + scratch, "1m");
-
-      assertThat(List.of(page(cluster.member(0), "/readyz"), page(cluster.member(1), "/readyz")))
-          .satisfiesExactlyInAnyOrder(
-              leader -> assertThat(leader.status()).isEqualTo(200),
-              follower -> assertThat(follower.body()).contains("[-]warmed_up failed"));
-
+    String options = "-Xmx512m -Djava.io.tmpdir=" + scratch;
+    try (var cluster = MemberCluster.plain(Product.KVORUM, directory, 3, false)) {
+      cluster.members().forEach(member -> start(cluster, member, options, "1h"));
       for (MemberProcess member : cluster.members()) {
-        member
-            .program()
-            .awaitWhileAlive(
-                "the warm-up has ended",
-                BOUND,
-                () -> member.program().errors().contains("ended the warm-up"));
-        assertThat(page(member, "/readyz").status()).isEqualTo(200);
-        assertThat(page(member, "/metrics").body()).containsPattern("current_revision 1\n");
-        assertThat(member.program().errors())
+        member.awaitHealthy();
+        assertThat(awaitEnd(member)).contains(NEEDLESS, "\"rounds\":0");
+      }
+
+      MemberProcess follower = cluster.member(2);
+      try (var _ = new Readers(cluster.member(0))) {
+        restart(cluster, follower, options, "1m");
+        assertThat(page(follower, "/readyz").body()).contains("[-]warmed_up failed");
+        assertThat(awaitEnd(follower))
             .containsOnlyOnce("now serving peer/client/metrics")
             .containsPattern("the code is compiled|the time is over")
             .doesNotContain("TLS files", "\"rounds\":0");
+        assertThat(page(follower, "/metrics").body()).containsPattern("current_revision 1\n");
+
+        restart(cluster, follower, options, "1h");
+        assertThat(page(follower, "/readyz").body()).contains("[-]warmed_up failed");
       }
+      assertThat(awaitEnd(follower)).contains(NEEDLESS);
       assertThat(scratch).isEmptyDirectory();
     }
   }
 
   @Test
-  void memberWithLittleMemory_isReadyAtOnce() throws IOException {
-    try (var cluster = MemberCluster.plain(Product.KVORUM, directory, 2, false)) {
-      start(cluster, "-Xmx256m", "1h");
-      for (MemberProcess member : cluster.members()) {
-        assertThat(page(member, "/readyz").body()).doesNotContain("[-]warmed_up failed");
-      }
+  void memberWithLittleMemory_isReadyAtOnce_evenUnderLoad() throws Exception {
+    try (var cluster = MemberCluster.plain(Product.KVORUM, directory, 3, false).start();
+        var _ = new Readers(cluster.member(0))) {
+      restart(cluster, cluster.member(2), "-Xmx256m", "1h");
+
+      assertThat(page(cluster.member(2), "/readyz").body()).doesNotContain("[-]warmed_up failed");
     }
   }
 
-  private static void start(MemberCluster cluster, String javaOptions, String limit) {
-    for (MemberProcess member : cluster.members()) {
-      member.start(
-          member
-              .launch()
-              .environment("KVORUM_JAVA_OPTS", javaOptions)
-              .with(
-                  member.flags("--", true, cluster.initialCluster(), "new").toArray(String[]::new))
-              .with("--warm-up=" + limit));
+  /// Clients that read from one member as fast as they can. It is warm when they are constructed.
+  private static final class Readers implements AutoCloseable {
+    private static final int THREADS = 16;
+    private static final int READS_UNTIL_WARM = 12_000;
+
+    private final ManagedChannel channel;
+    private final AtomicLong reads = new AtomicLong();
+
+    Readers(MemberProcess member) {
+      channel = ManagedChannelBuilder.forTarget(member.endpoint()).usePlaintext().build();
+      for (int i = 0; i < THREADS; i++) {
+        Thread.ofVirtual().start(this::read);
+      }
+      Await.until("the member is warm", BOUND, () -> reads.get() >= READS_UNTIL_WARM);
     }
-    // Two members have no quorum without each other.
-    cluster.members().forEach(MemberProcess::awaitHealthy);
+
+    /// A serializable read goes on while the members change their leader.
+    private void read() {
+      var request =
+          RangeRequest.newBuilder()
+              .setKey(ByteString.copyFromUtf8("k"))
+              .setSerializable(true)
+              .build();
+      try {
+        while (true) {
+          var _ = KVGrpc.newBlockingStub(channel).range(request);
+          reads.incrementAndGet();
+        }
+      } catch (StatusRuntimeException e) {
+        if (!channel.isShutdown()) {
+          throw e;
+        }
+      }
+    }
+
+    @Override
+    public void close() {
+      channel.shutdownNow();
+    }
+  }
+
+  /// Returns the member's log, once it is ready.
+  private static String awaitEnd(MemberProcess member) throws IOException {
+    member
+        .program()
+        .awaitWhileAlive(
+            "the warm-up has ended",
+            BOUND,
+            () -> member.program().errors().contains("ended the warm-up"));
+    assertThat(page(member, "/readyz").body()).doesNotContain("warmed_up");
+    return member.program().errors();
+  }
+
+  private static void restart(
+      MemberCluster cluster, MemberProcess member, String javaOptions, String limit) {
+    member.program().terminate();
+    assertThat(member.program().awaitExit(BOUND)).isZero();
+    start(cluster, member, javaOptions, limit);
+    member.awaitHealthy();
+  }
+
+  private static void start(
+      MemberCluster cluster, MemberProcess member, String javaOptions, String limit) {
+    member.start(
+        member
+            .launch()
+            .environment("KVORUM_JAVA_OPTS", javaOptions)
+            .with(member.flags("--", true, cluster.initialCluster(), "new").toArray(String[]::new))
+            .with("--warm-up=" + limit));
   }
 
   private static Http.Answer page(MemberProcess member, String path) throws IOException {

@@ -49,7 +49,7 @@ final class StoreFlags {
           duration(Duration.ZERO),
           "0s",
           "Longest time after a start in which the member warms up on a scratch store, so that its"
-              + " code gets compiled. It votes and serves meanwhile, but fails /readyz while another member leads.");
+              + " code gets compiled. It does so only while warm members answer 250 calls a second or more. It votes and serves meanwhile, but fails /readyz while another member leads.");
 
   static final Flag<Duration> CORRUPT_CHECK_TIME =
       works(

@@ -8,6 +8,8 @@ import io.kvorum.node.config.NodeConfigReader;
 import io.kvorum.node.datadir.StateDirectory;
 import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.net.limits.HeapBudget;
+import io.kvorum.node.server.status.ClientLoad;
+import io.kvorum.node.server.status.ClientLoad.Others;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.server.status.LocalStatus.Probe;
 import io.kvorum.node.transport.logging.Logs;
@@ -30,7 +32,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,8 +39,9 @@ import org.slf4j.LoggerFactory;
 /// Gets a member's code compiled before clients depend on it. A scratch cluster of two members runs
 /// in this process and serves made-up requests, until the compilers have little left to do.
 ///
-/// The real member votes and serves meanwhile. Only `/readyz` waits. The warm-up ends early if real
-/// load arrives, which does the same job.
+/// The real member votes and serves meanwhile. Only `/readyz` waits. That spares clients only while
+/// warm members take them, so the warm-up runs only while those report a heavy [ClientLoad]. It
+/// also ends early if real load arrives, which does the same job.
 final class WarmUp implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger("node");
 
@@ -52,6 +54,11 @@ final class WarmUp implements AutoCloseable {
   /// The compilers are done if they work for less than this in a second.
   private static final long QUIET_MILLIS = 250;
 
+  /// A peer that has not reported its load this long after the member has joined is taken for down.
+  private static final long REPORT_MILLIS = 1_500;
+
+  private static final long POLL_MILLIS = 50;
+  private static final String NEEDLESS = "no warm member has a heavy load";
   private static final long REAL_CALLS_PER_SECOND = 100;
   private static final InetAddress HOST = InetAddress.ofLiteral("127.0.0.1");
   private static final int CLIENTS = 4;
@@ -59,7 +66,7 @@ final class WarmUp implements AutoCloseable {
   private final LocalStatus member;
   private final Function<NodeConfig, Node> nodes;
   private final CompletableFuture<String> end = new CompletableFuture<>();
-  private final LongAdder rounds = new LongAdder();
+  private final LongAdder rounds;
 
   private final Thread thread = Thread.ofPlatform().name("warm-up").daemon().unstarted(this::run);
   private volatile boolean isQuiet = true;
@@ -67,6 +74,7 @@ final class WarmUp implements AutoCloseable {
   private WarmUp(LocalStatus member, Function<NodeConfig, Node> nodes) {
     this.member = member;
     this.nodes = nodes;
+    this.rounds = member.counters().warmUpRounds;
   }
 
   /// Begins in the background, unless the limit is zero or this JVM has no memory, CPU or compiler
@@ -91,12 +99,43 @@ final class WarmUp implements AutoCloseable {
 
   private void run() {
     long began = System.nanoTime();
-    // Joining the cluster comes first.
-    while (!end.isDone()
-        && !(member.probe(true).exceptionally(_ -> new Probe.Unhealthy("")).join()
-            instanceof Probe.Healthy)) {
-      pause();
+    awaitLoad();
+    if (!end.isDone()) {
+      exercise();
     }
+    isQuiet = false;
+    LOG.atInfo()
+        .addKeyValue("took", (System.nanoTime() - began) / 1_000_000 + "ms")
+        .addKeyValue("rounds", rounds.sum())
+        .addKeyValue("reason", end.join())
+        .log("ended the warm-up");
+  }
+
+  /// Waits until the member has joined its cluster, and ends the warm-up unless the load is heavy.
+  private void awaitLoad() {
+    while (!end.isDone() && others() != Others.LIGHT && !hasJoined()) {
+      pause(POLL_MILLIS);
+    }
+    for (long left = REPORT_MILLIS;
+        left > 0 && !end.isDone() && others() == Others.INCOMPLETE;
+        left -= POLL_MILLIS) {
+      pause(POLL_MILLIS);
+    }
+    if (others() != Others.HEAVY) {
+      end.complete(NEEDLESS);
+    }
+  }
+
+  private Others others() {
+    return member.counters().load.others();
+  }
+
+  private boolean hasJoined() {
+    return member.probe(true).exceptionally(_ -> new Probe.Unhealthy("")).join()
+        instanceof Probe.Healthy;
+  }
+
+  private void exercise() {
     // The name is fixed, so that the next start removes what a killed process has left.
     Path directory =
         Path.of(
@@ -114,22 +153,18 @@ final class WarmUp implements AutoCloseable {
     } catch (IOException | UncheckedIOException | InterruptedException e) {
       end.complete(e.toString());
     }
-    isQuiet = false;
-    LOG.atInfo()
-        .addKeyValue("took", (System.nanoTime() - began) / 1_000_000 + "ms")
-        .addKeyValue("rounds", rounds.sum())
-        .addKeyValue("reason", end.join())
-        .log("ended the warm-up");
   }
 
   private void awaitCompilers() {
     CompilationMXBean compilers = ManagementFactory.getCompilationMXBean();
     while (!end.isDone()) {
       long millis = compilers.getTotalCompilationTime();
-      long calls = realCalls();
-      pause();
-      if (realCalls() - calls > REAL_CALLS_PER_SECOND) {
+      long calls = member.counters().callsAnswered();
+      pause(1_000);
+      if (member.counters().callsAnswered() - calls > REAL_CALLS_PER_SECOND) {
         end.complete("clients have come");
+      } else if (others() != Others.HEAVY) {
+        end.complete(NEEDLESS);
       } else if (rounds.sum() >= MIN_ROUNDS
           && compilers.getTotalCompilationTime() - millis < QUIET_MILLIS) {
         end.complete("the code is compiled");
@@ -137,14 +172,9 @@ final class WarmUp implements AutoCloseable {
     }
   }
 
-  private long realCalls() {
-    return LongStream.of(member.counters().rangesAnswered.read().counts()).sum()
-        + LongStream.of(member.counters().writesAnswered.read().counts()).sum();
-  }
-
-  /// Waits for a second, or until the end.
-  private void pause() {
-    end.copy().completeOnTimeout("", 1, TimeUnit.SECONDS).join();
+  /// Waits so long, or until the end.
+  private void pause(long millis) {
+    end.copy().completeOnTimeout("", millis, TimeUnit.MILLISECONDS).join();
   }
 
   private interface Work {
@@ -179,7 +209,7 @@ final class WarmUp implements AutoCloseable {
         threads.add(spawn(node::runWarmUp));
       }
       while (!end.isDone() && scratch.stream().anyMatch(Node::isStarting)) {
-        pause();
+        pause(1_000);
       }
       for (int i = 0; i < CLIENTS && !end.isDone(); i++) {
         ManagedChannel channel = connect(directory.resolve("m" + i % 2), ports.get(2 + i % 2));

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.LongStream;
 
 /// A member's counters and gauges.
 public final class MemberCounters {
@@ -48,10 +49,13 @@ public final class MemberCounters {
   /// The TTLs of granted leases.
   public final DurationHistogram leaseTtls = new DurationHistogram(1, 24);
 
+  public final LongAdder warmUpRounds = new LongAdder();
+
   /// This field and the following ones are gauges.
   public final LongAdder defragmenting = new LongAdder();
 
   public final LongAdder warmingUp = new LongAdder();
+  public final ClientLoad load = new ClientLoad();
 
   public final LongAdder watchers = new LongAdder();
 
@@ -60,6 +64,12 @@ public final class MemberCounters {
 
   /// The peers that this member cannot work with, as of the last second.
   public volatile List<IncompatiblePeer> incompatiblePeers = List.of();
+
+  /// The reads and writes that clients have got an answer to.
+  public long callsAnswered() {
+    return LongStream.of(rangesAnswered.read().counts()).sum()
+        + LongStream.of(writesAnswered.read().counts()).sum();
+  }
 
   /// The counters of the traffic with another member.
   public PeerCounters peer(long id) {

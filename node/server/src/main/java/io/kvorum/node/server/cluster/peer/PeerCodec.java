@@ -28,6 +28,7 @@ import io.kvorum.node.proto.peer.Heartbeat;
 import io.kvorum.node.proto.peer.HeartbeatReply;
 import io.kvorum.node.proto.peer.HigherTerm;
 import io.kvorum.node.proto.peer.InstallSnapshot;
+import io.kvorum.node.proto.peer.MessageBatch;
 import io.kvorum.node.proto.peer.NotProposed;
 import io.kvorum.node.proto.peer.Position;
 import io.kvorum.node.proto.peer.PreVoteReply;
@@ -38,6 +39,7 @@ import io.kvorum.node.proto.peer.SnapshotFailed;
 import io.kvorum.node.proto.peer.TimeoutNow;
 import io.kvorum.node.proto.peer.VoteReply;
 import io.kvorum.node.proto.peer.VoteRequest;
+import io.kvorum.node.server.status.ClientLoad;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -167,6 +169,11 @@ final class PeerCodec {
         .setEchoedSent(echo.received().millis())
         .setHeld(echo.heldMillis())
         .build();
+  }
+
+  /// The load in a batch that has one, or has a health report.
+  static int readLoad(MessageBatch sign) {
+    return sign.hasWarmCallsPerSecond() ? sign.getWarmCallsPerSecond() : ClientLoad.UNKNOWN;
   }
 
   static Report readReport(HealthReport report) {

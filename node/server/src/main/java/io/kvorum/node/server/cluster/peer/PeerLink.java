@@ -21,6 +21,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -57,6 +58,9 @@ final class PeerLink {
   /// Whether a health report has taken the place of the next keep-alive.
   private boolean reported;
 
+  /// The peer's last report of its load; empty while it is not connected.
+  private OptionalInt load = OptionalInt.empty();
+
   /// The failures that were logged since the peer was last connected.
   private final Set<String> loggedFailures = new HashSet<>();
 
@@ -82,6 +86,9 @@ final class PeerLink {
 
     /// The peer reports that its history has removed this member, and serves without it.
     void superseded(MemberId peer, String conflict);
+
+    /// What the peer is told of this member's load.
+    int warmCallsPerSecond();
 
     void sent(MemberId peer, long bytes);
 
@@ -133,14 +140,13 @@ final class PeerLink {
         MessageBatch.newBuilder()
             .setHealth(PeerCodec.writeReport(report))
             .setDiskFreeBytes(disk.freeBytes())
-            .setDiskTotalBytes(disk.totalBytes())
-            .build());
+            .setDiskTotalBytes(disk.totalBytes()));
   }
 
-  private void sendSign(MessageBatch sign) {
+  private void sendSign(MessageBatch.Builder sign) {
     PeerStream control = dialer.control();
     if (control != null) {
-      control.sendSign(sign);
+      control.sendSign(sign.setWarmCallsPerSecond(owner.warmCallsPerSecond()).build());
     }
   }
 
@@ -158,6 +164,14 @@ final class PeerLink {
   /// Records that the peer sent something on one of its own streams.
   void recordReceived(long nowNanos) {
     lastReceivedNanos = nowNanos;
+  }
+
+  void recordLoad(int warmCallsPerSecond) {
+    load = OptionalInt.of(warmCallsPerSecond);
+  }
+
+  OptionalInt load() {
+    return load;
   }
 
   /// Records a call of the peer, and why the two cannot work together, if so. Such a peer is not
@@ -229,7 +243,7 @@ final class PeerLink {
   void watch(long nowNanos) {
     compatibility.tick();
     if (!reported) {
-      sendSign(MessageBatch.getDefaultInstance());
+      sendSign(MessageBatch.newBuilder());
     }
     reported = false;
     if (announced
@@ -264,6 +278,7 @@ final class PeerLink {
               .addKeyValue("remote-peer-id", peer)
               .log("established TCP streaming connection with remote peer");
         }
+        sendSign(MessageBatch.newBuilder());
         owner.connected(peer);
       }
     }
@@ -283,6 +298,7 @@ final class PeerLink {
               .log("peer became inactive (message send to peer failed)");
         }
         announced = false;
+        load = OptionalInt.empty();
         owner.disconnected(peer);
       }
     }

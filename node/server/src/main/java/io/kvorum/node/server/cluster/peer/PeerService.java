@@ -160,6 +160,9 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     @Override
     public void onNext(MessageBatch batch) {
       transport.recordReceived(sender.from(), batch.getSerializedSize());
+      if (!rejected && (batch.hasWarmCallsPerSecond() || batch.hasHealth())) {
+        transport.recordLoad(sender.from(), PeerCodec.readLoad(batch));
+      }
       if (!rejected && batch.hasHealth()) {
         transport.recordDisk(sender.from(), batch.getDiskFreeBytes(), batch.getDiskTotalBytes());
         raftStage.reported(sender.from(), PeerCodec.readReport(batch.getHealth()));

@@ -90,6 +90,8 @@ public final class PeerTransport implements PeerSender {
   }
 
   void keepAlive() {
+    counters.load.sample(counters.callsAnswered(), counters.warmUpRounds.sum(), System.nanoTime());
+    publishLoad();
     links.values().forEach(link -> link.watch(System.nanoTime()));
     counters.incompatiblePeers =
         links.values().stream().flatMap(link -> link.incompatibility().stream()).toList();
@@ -110,6 +112,7 @@ public final class PeerTransport implements PeerSender {
       }
     }
     cluster.removed().forEach(this::unlink);
+    publishLoad();
   }
 
   private void unlink(MemberId peer) {
@@ -237,6 +240,19 @@ public final class PeerTransport implements PeerSender {
     disks.reported(peer, new DiskBudget.Disk(freeBytes, totalBytes), System.nanoTime());
   }
 
+  void recordLoad(MemberId peer, int warmCallsPerSecond) {
+    PeerLink link = links.get(peer);
+    if (link != null) {
+      link.recordLoad(warmCallsPerSecond);
+      publishLoad();
+    }
+  }
+
+  private void publishLoad() {
+    counters.load.reported(
+        links.values().stream().map(PeerLink::load).toList(), members.contains(self.id()));
+  }
+
   /// Records the round-trip time if the message is a heartbeat reply.
   void received(MemberId from, PeerMessage message) {
     PeerLink link = links.get(from);
@@ -326,6 +342,11 @@ public final class PeerTransport implements PeerSender {
     @Override
     public void superseded(MemberId peer, String conflict) {
       raftStage.postLocally(replica -> replica.superseded(peer, conflict));
+    }
+
+    @Override
+    public int warmCallsPerSecond() {
+      return counters.load.warmCallsPerSecond();
     }
 
     @Override

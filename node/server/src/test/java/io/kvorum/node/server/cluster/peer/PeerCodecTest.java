@@ -11,6 +11,8 @@ import io.kvorum.node.core.raft.Message;
 import io.kvorum.node.core.raft.Snapshot;
 import io.kvorum.node.core.replica.PeerMessage;
 import io.kvorum.node.proto.peer.Envelope;
+import io.kvorum.node.proto.peer.MessageBatch;
+import io.kvorum.node.server.status.ClientLoad;
 import java.util.HashSet;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -24,6 +26,14 @@ final class PeerCodecTest {
     var request =
         new PeerMessage.Consensus(new Message.PreVoteRequest(3, AT, new LogPosition(1, 4)));
     assertThat(PeerCodec.read(PeerCodec.write(request))).isEqualTo(request);
+  }
+
+  @Test
+  void load_isUnknownOnlyIfThePeerLeavesItOut() throws InvalidProtocolBufferException {
+    byte[] idle = MessageBatch.newBuilder().setWarmCallsPerSecond(0).build().toByteArray();
+
+    assertThat(PeerCodec.readLoad(MessageBatch.parseFrom(idle))).isZero();
+    assertThat(PeerCodec.readLoad(MessageBatch.getDefaultInstance())).isEqualTo(ClientLoad.UNKNOWN);
   }
 
   /// Anything else would cost the log a stack trace, and would not name the sender.

@@ -100,6 +100,11 @@ final class PeerLinkTest {
     public void superseded(MemberId peer, String conflict) {}
 
     @Override
+    public int warmCallsPerSecond() {
+      return 0;
+    }
+
+    @Override
     public void sent(MemberId peer, long bytes) {}
 
     @Override
