@@ -11,6 +11,7 @@ import java.math.BigDecimal;
 final class GoNumbers {
 
   private static final String BOUND = "le=\"";
+  private static final String END_OF_LABELS = "\"} ";
 
   /// Numbers with an exponent in this range are written without one.
   private static final int MIN_PLAIN_EXPONENT = -4;
@@ -35,10 +36,14 @@ final class GoNumbers {
 
   private static void appendSample(StringBuilder text, String line) {
     int value = line.lastIndexOf(' ') + 1;
-    int bound = line.lastIndexOf(BOUND, value);
+    // A bound is the last label, and a quote within a label's value has a backslash before it.
+    int end = value - END_OF_LABELS.length();
+    int bound = line.lastIndexOf('"', end - 1) + 1 - BOUND.length();
     int from = 0;
-    if (bound >= 0) {
-      from = line.indexOf('"', bound + BOUND.length());
+    if (line.startsWith(END_OF_LABELS, end)
+        && line.startsWith(BOUND, bound)
+        && "{,".indexOf(line.charAt(bound - 1)) >= 0) {
+      from = end;
       text.append(line, 0, bound + BOUND.length())
           .append(number(line.substring(bound + BOUND.length(), from)));
     }
