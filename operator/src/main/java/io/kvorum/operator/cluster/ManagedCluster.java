@@ -81,6 +81,9 @@ final class ManagedCluster implements AutoCloseable {
   /// A hung member causes no Kubernetes event, so a stable cluster is polled too.
   private static final Duration STABLE_POLL_INTERVAL = Duration.ofSeconds(5);
 
+  /// An observation is repeated if a volume grows during it, which each does once for an edit.
+  private static final int MOST_OBSERVATIONS = 20;
+
   /// Far more steps than a deletion has volumes.
   private static final int MOST_DELETION_STEPS = 1_000;
 
@@ -297,6 +300,19 @@ final class ManagedCluster implements AutoCloseable {
   }
 
   private ClusterView observe(StoreCluster cluster) {
+    for (int attempt = 0; attempt < MOST_OBSERVATIONS; attempt++) {
+      Optional<ClusterView> view = tryToObserve(cluster);
+      if (view.isPresent()) {
+        return view.get();
+      }
+    }
+    throw new IllegalStateException(
+        "the volumes or the StoreState changed during each of %d observations"
+            .formatted(MOST_OBSERVATIONS));
+  }
+
+  /// Empty if what the settings rest on has changed meanwhile.
+  private Optional<ClusterView> tryToObserve(StoreCluster cluster) {
     followSpec(cluster);
     followCrds();
     // This includes the Pods of a previous cluster with the same name, which may be adopted.
@@ -314,8 +330,8 @@ final class ManagedCluster implements AutoCloseable {
     // And no step may rest on another record than the settings do.
     return observer.smallestVolumeBytes(settings) == volumeBytes
             && Observer.keptAccess(cluster, caches).equals(settings.access().kept())
-        ? view
-        : observe(cluster);
+        ? Optional.of(view)
+        : Optional.empty();
   }
 
   private StepOutcome perform(ClusterView view, Step step) {

@@ -481,6 +481,9 @@ public final class ClusterAccounts {
           return AuthRules.CONFIGURING.equals(finding);
         }
         case AccountStep.WriteSecret(String username) -> {
+          if (!hasTime) {
+            return true;
+          }
           // The next observation has the fault.
           var _ = Objects.requireNonNull(secrets.get(username)).write();
         }
