@@ -73,6 +73,7 @@
     <gson.version>2.15.0</gson.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>2.23.1</jackson.version>
+    <!-- With 5.7.0 or later, MonotonicRateLimiter can go. -->
     <javaoperatorsdk.version>5.5.0</javaoperatorsdk.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jetcd.version>0.8.7</jetcd.version>

@@ -8,7 +8,6 @@ import io.javaoperatorsdk.operator.Operator;
 import io.javaoperatorsdk.operator.OperatorException;
 import io.javaoperatorsdk.operator.api.config.ConfigurationServiceOverrider;
 import io.javaoperatorsdk.operator.api.config.ControllerConfigurationOverrider;
-import io.javaoperatorsdk.operator.processing.event.rate.LinearRateLimiter;
 import io.javaoperatorsdk.operator.processing.retry.GenericRetry;
 import io.kvorum.node.net.background.BackgroundFailures;
 import io.kvorum.node.net.background.Timers;
@@ -31,6 +30,7 @@ import io.kvorum.operator.kubernetes.WriteGuard;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.store.SeenRevisions;
+import io.kvorum.operator.workarounds.MonotonicRateLimiter;
 import io.kvorum.operator.workarounds.Watches;
 import java.io.IOException;
 import java.time.Duration;
@@ -243,7 +243,7 @@ public final class Main {
       ControllerConfigurationOverrider<?> overrider, OperatorOptions options) {
     overrider
         .withInformerListLimit(Pages.SIZE)
-        .withRateLimiter(new LinearRateLimiter(RATE_PERIOD, PASSES_PER_PERIOD))
+        .withRateLimiter(new MonotonicRateLimiter(RATE_PERIOD, PASSES_PER_PERIOD, System::nanoTime))
         .withRetry(
             new GenericRetry()
                 .setInitialInterval(FIRST_RETRY)
