@@ -17,7 +17,6 @@ import io.kvorum.operator.objects.PodTemplate;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -85,15 +84,17 @@ public final class NodeMapper {
   /// Whether a container of the next Pod requests more than it has in the running one. Sums would
   /// not do, because the running Pod may have containers that admission has added.
   static boolean enlarges(PodSpec next, PodSpec running) {
-    Map<String, Map<String, Quantity>> before =
-        containers(running).collect(Collectors.toMap(Container::getName, NodeMapper::requests));
+    Map<String, Map<String, BigDecimal>> before =
+        containers(running).collect(Collectors.toMap(Container::getName, PodRequests::of));
     return containers(next)
-        .anyMatch(each -> exceeds(requests(each), before.getOrDefault(each.getName(), Map.of())));
+        .anyMatch(
+            each -> exceeds(PodRequests.of(each), before.getOrDefault(each.getName(), Map.of())));
   }
 
-  private static boolean exceeds(Map<String, Quantity> wanted, Map<String, Quantity> had) {
-    return wanted.keySet().stream()
-        .anyMatch(name -> amount(wanted.get(name)).compareTo(amount(had.get(name))) > 0);
+  private static boolean exceeds(Map<String, BigDecimal> wanted, Map<String, BigDecimal> had) {
+    return wanted.entrySet().stream()
+        .anyMatch(each ->
+            each.getValue().compareTo(had.getOrDefault(each.getKey(), BigDecimal.ZERO)) > 0);
   }
 
   private static boolean implies(NodeSelectorTerm narrow, NodeSelectorTerm wide) {
@@ -173,18 +174,12 @@ public final class NodeMapper {
     return wanted == null || wanted.isEmpty() || wanted.equals(actual);
   }
 
-  /// Whether the Pod would fit if it had the node to itself. The operator sees no other Pods.
+  /// Whether the Pod would fit if it had the node to itself. The operator sees no other Pods. A
+  /// node has none of a resource that it does not list, unless it has not listed any yet.
   private static boolean isLargeEnough(Node node, PodSpec pod) {
-    return node.getStatus() == null
-        || node.getStatus().getAllocatable().entrySet().stream()
-            .allMatch(has -> requested(pod, has.getKey()).compareTo(amount(has.getValue())) <= 0);
-  }
-
-  /// What the Pod's containers ask for together.
-  private static BigDecimal requested(PodSpec pod, String resource) {
-    return containers(pod)
-        .map(each -> amount(requests(each).get(resource)))
-        .reduce(amount(pod.getOverhead().get(resource)), BigDecimal::add);
+    Map<String, Quantity> has =
+        node.getStatus() == null ? Map.of() : node.getStatus().getAllocatable();
+    return has.isEmpty() || !exceeds(PodRequests.of(pod), PodRequests.amounts(has));
   }
 
   /// The containers that keep running.
@@ -192,24 +187,5 @@ public final class NodeMapper {
     return Stream.concat(
         pod.getContainers().stream(),
         pod.getInitContainers().stream().filter(each -> each.getRestartPolicy() != null));
-  }
-
-  /// A limit is the default of a request.
-  private static Map<String, Quantity> requests(Container container) {
-    var requests = new HashMap<String, Quantity>();
-    if (container.getResources() != null) {
-      requests.putAll(container.getResources().getLimits());
-      requests.putAll(container.getResources().getRequests());
-    }
-    return requests;
-  }
-
-  private static BigDecimal amount(@Nullable Quantity quantity) {
-    try {
-      return quantity == null ? BigDecimal.ZERO : quantity.getNumericalAmount();
-    } catch (IllegalArgumentException | ArithmeticException _) {
-      // It is not a quantity, which the dry run of the Pod reports.
-      return BigDecimal.ZERO;
-    }
   }
 }

@@ -33,6 +33,15 @@ final class NodeMapperTest {
           {}                                       | {containers: [{resources: {limits: {memory: 5Gi}}}]}        | false | false
           {}                                       | {overhead: {cpu: 1}, containers: [{resources: {limits: {cpu: 2}}}]} | false | false
           {}                                       | {containers: [{resources: {requests: {memory: much}}}]}     | true  | true
+          {}                                       | {containers: [{resources: {limits: {example.org/gpu: 1}}}]} | false | false
+          {}                                       | {containers: [{resources: {limits: {example.org/gpu: 0}}}]} | true  | true
+          {}                                       | {resources: {requests: {cpu: 3}}}                           | false | false
+          {}                                       | {resources: {limits: {cpu: 3}}}                             | false | false
+          {}                                       | {resources: {limits: {cpu: 3}}, containers: [{resources: {requests: {cpu: 1}}}]} | true | true
+          {}                                       | {initContainers: [{resources: {requests: {cpu: 3}}}]}       | false | false
+          {}                                       | {initContainers: [{resources: {requests: {cpu: 2}}}], containers: [{resources: {requests: {cpu: 2}}}]} | true | true
+          {}                                       | {initContainers: [{restartPolicy: Always, resources: {requests: {cpu: 1}}}, {resources: {requests: {cpu: 2}}}]} | false | false
+          {}                                       | {initContainers: [{resources: {requests: {cpu: 2}}}, {restartPolicy: Always, resources: {requests: {cpu: 1}}}]} | true | true
           """)
   void node_fitsIfThePodMayGoThere(String spec, String pod, boolean fits, boolean open) {
     Node node =
