@@ -131,14 +131,16 @@ final class LiveMigrationIT {
 
   @Test
   void kvorumAsSource_staysFenced_althoughItsOperatorEndsOtherAlarms() throws Exception {
-    trial.applyCluster("old", "paused: false");
+    trial.applyCluster("old", "auth: {enabled: false}");
     kubernetes.apply("StoreUser", "app", "clusterRef: {name: old}, root: true");
     String address = trial.awaitEndpoint("old");
     trial.awaitReason("storeusers/app", "AsExpected");
     try (var source = new StoreContents(address)) {
       var _ = source.fill();
       trial.applyCluster(
-          "new", "bootstrap: {importFrom: {endpoints: ['http://%s']}}".formatted(address));
+          "new",
+          "auth: {enabled: false}, bootstrap: {importFrom: {endpoints: ['http://%s']}}"
+              .formatted(address));
       awaitCaughtUp();
       assertThat(
               trial.operate(
