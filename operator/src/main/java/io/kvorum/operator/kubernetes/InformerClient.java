@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
+import com.fasterxml.jackson.databind.deser.std.StringDeserializer;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -17,6 +18,7 @@ import io.kvorum.operator.workarounds.CheckedHttpClient;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// The client of the SDK, and so of all informers. It [trims][Trimming] each object as it parses
 /// it, so no cache, queue of events or page of a list holds a whole one.
@@ -26,7 +28,9 @@ import java.util.function.Supplier;
 public final class InformerClient {
   private static final KubernetesSerialization TRIMMING =
       KubernetesClients.serialization(
-          new SimpleModule().setDeserializerModifier(new TrimsObjects()));
+          new SimpleModule()
+              .setDeserializerModifier(new TrimsObjects())
+              .addDeserializer(String.class, new SharedStrings()));
 
   private InformerClient() {}
 
@@ -57,6 +61,21 @@ public final class InformerClient {
                         : page.completeExceptionally(failure));
       }
       return page;
+    }
+  }
+
+  /// The members' Pods repeat nearly all their text.
+  private static final class SharedStrings extends StringDeserializer {
+    private static final long serialVersionUID = 1L;
+
+    /// A longer text is hardly repeated, and is not worth hashing.
+    private static final int MAX_LENGTH = 256;
+
+    @Override
+    public @Nullable String deserialize(JsonParser parser, DeserializationContext context)
+        throws IOException {
+      String text = super.deserialize(parser, context);
+      return text == null || text.length() > MAX_LENGTH ? text : text.intern();
     }
   }
 

@@ -42,6 +42,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -80,6 +81,7 @@ public final class ClusterSettings {
 
   private @Nullable ObjectNode specOfPods;
   private @Nullable PodPatch podPatch;
+  private final Map<Scheme, String> specHashes = new ConcurrentHashMap<>();
 
   private ClusterSettings(
       Naming naming,
@@ -201,6 +203,12 @@ public final class ClusterSettings {
       specOfPods = fields;
     }
     return specOfPods;
+  }
+
+  /// The hash of [#specOfPods] for a Pod with this scheme of its peer URL.
+  String specHash(Scheme peerScheme) {
+    return specHashes.computeIfAbsent(
+        peerScheme, _ -> ContentHash.hash(List.of(peerScheme, specOfPods())));
   }
 
   /// The hash of the CA certificates for upstream etcd, which loads them only at startup and so

@@ -303,7 +303,7 @@ public final class MemberArguments {
     return pod.getSpec().getContainers().stream()
         .filter(container -> container.getName().equals(PodTemplate.CONTAINER))
         .flatMap(container -> container.getArgs().stream())
-        .filter(argument -> argument.matches(flag + "[0-9]{1,18}"))
+        .filter(argument -> argument.startsWith(flag) && argument.matches(flag + "[0-9]{1,18}"))
         .mapToLong(argument -> Long.parseLong(argument.substring(flag.length())))
         .findFirst()
         .orElse(0);

@@ -2,7 +2,6 @@ package io.kvorum.operator.objects;
 
 import io.fabric8.kubernetes.api.model.Pod;
 import io.kvorum.operator.model.Scheme;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
@@ -46,6 +45,6 @@ public final class PodRevision {
   /// The value of the annotation [Labels#SPEC] for a new Pod: the hash of the spec fields that
   /// affect Pods.
   static String specHash(ClusterSettings settings, Scheme peerScheme) {
-    return ContentHash.hash(List.of(peerScheme, settings.specOfPods()));
+    return settings.specHash(peerScheme);
   }
 }

@@ -1,5 +1,7 @@
 package io.kvorum.operator.store;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import io.kvorum.node.client.identity.Addressee;
 import io.kvorum.node.client.identity.Identity;
 import io.kvorum.node.net.tls.Pem;
@@ -54,6 +56,16 @@ public record MemberEndpoint(
 
     public static final List<String> KEYS = List.of("ca.crt", "tls.crt", "tls.key");
 
+    /// The characters of PEM text whose certificates are kept: enough for the passes that run.
+    private static final long MAX_PARSED_CHARACTERS = 256 << 10;
+
+    /// One check of a cluster's Secrets asks for the same certificates dozens of times.
+    private static final Cache<String, List<X509Certificate>> PARSED =
+        CacheBuilder.newBuilder()
+            .maximumWeight(MAX_PARSED_CHARACTERS)
+            .<String, List<X509Certificate>>weigher((text, _) -> text.length())
+            .build();
+
     /// A copy with one key replaced.
     public Certificates with(String key, String pem) {
       var changed = new TreeMap<>(pems);
@@ -75,7 +87,12 @@ public record MemberEndpoint(
     /// @throws CertificateException naming the key and what is wrong with its content
     public List<X509Certificate> chain(String key) throws CertificateException {
       try {
-        return Pem.certificates(pem(key));
+        List<X509Certificate> chain = PARSED.getIfPresent(pem(key));
+        if (chain == null) {
+          chain = List.copyOf(Pem.certificates(pem(key)));
+          PARSED.put(pem(key), chain);
+        }
+        return chain;
       } catch (CertificateException e) {
         throw new CertificateException(key + " " + e.getMessage(), e);
       }
