@@ -182,6 +182,11 @@ public final class CertificateObserver {
         : CertificateState.NONE;
   }
 
+  /// The time until the Secrets are read again. They are not watched, so that needs a pass.
+  public Duration untilNextCheck(Instant now) {
+    return cacheTtl().minus(Duration.between(lastChecked, now).abs());
+  }
+
   private Duration cacheTtl() {
     return found.fault() == null && TlsRotationRules.progress(found).isEmpty()
         ? Comparators.max(

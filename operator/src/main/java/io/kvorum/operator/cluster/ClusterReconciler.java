@@ -92,6 +92,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   private final Map<ResourceID, String> latestVersions = new ConcurrentHashMap<>();
 
   private final ReconcileLimit limit = new ReconcileLimit();
+  private final MemberChecks checks = new MemberChecks();
   private final Recreations<StoreCluster> recreations = new Recreations<>();
 
   /// Apart from the watchdog, which may wait for the API server.
@@ -151,6 +152,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
       EventSourceContext<StoreCluster> context) {
     var sources = new ArrayList<>(informers.start(context));
     sources.add(recreations.eventSource(context));
+    sources.add(checks);
     return sources;
   }
 
@@ -162,6 +164,8 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
     ManagedCluster known = clusters.get(id);
     ReconcileLimit.Permit permit =
         known != null && known.isTimeCritical() ? limit.bypass() : limit.acquire(known == null);
+    checks.end(id);
+    Thread thread = Thread.currentThread();
     long began = System.nanoTime();
     passes.put(id, began);
     Timers.Timer progress =
@@ -169,7 +173,9 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
             progressChecks,
             ReconcileLimit.SILENCE.toNanos() / 2,
             TimeUnit.NANOSECONDS,
-            () -> permit.maybeRelease(Duration.ofNanos(System.nanoTime() - began), silence(id)));
+            () ->
+                permit.maybeRelease(
+                    Duration.ofNanos(System.nanoTime() - began), silence(id, thread)));
     Timers.Timer alarm =
         Timers.every(watchdog, staleNanos, TimeUnit.NANOSECONDS, () -> reportHang(cluster));
     try {
@@ -191,8 +197,9 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
     }
   }
 
-  private Duration silence(ResourceID id) {
-    return Optional.ofNullable(clusters.get(id)).map(ManagedCluster::silence).orElse(Duration.ZERO);
+  private Duration silence(ResourceID id, Thread pass) {
+    ManagedCluster managed = clusters.get(id);
+    return managed == null ? Duration.ZERO : managed.silence(pass);
   }
 
   /// Whether a pass has run for so long that the operator should be restarted.
@@ -249,8 +256,9 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
       }
       return UpdateControl.noUpdate();
     }
-    return UpdateControl.<StoreCluster>noUpdate()
-        .rescheduleAfter(managed.reconcile(cluster, status -> save(cluster, status)));
+    Pace.Pause pause = managed.reconcile(cluster, status -> save(cluster, status));
+    checks.begin(ResourceID.fromResource(cluster), pause, managed.memberCheck()::findsChange);
+    return UpdateControl.<StoreCluster>noUpdate().rescheduleAfter(pause.length());
   }
 
   /// A deletion follows the retention policy that the API server has now.

@@ -14,12 +14,15 @@ import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.ObjectCache;
 import java.net.HttpURLConnection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The informers' caches as one cluster reads them. While they are bypassed, the API server
 /// answers. It also answers for a large object of the cluster, which is cached as an
@@ -29,6 +32,9 @@ final class ConfirmingCache implements ObjectCache {
   private final ObjectCache informers;
   private final Naming naming;
   private boolean bypassed;
+
+  /// What the running [#snapshot] has read, by the arguments of the read.
+  private @Nullable Map<List<?>, Object> known;
 
   ConfirmingCache(KubernetesClient client, ObjectCache informers, Naming naming) {
     this.client = client;
@@ -45,8 +51,37 @@ final class ConfirmingCache implements ObjectCache {
     }
   }
 
+  /// Makes each read only once, and repeats its answer. So all parts of an observation rest on the
+  /// same objects, and a bypass lists each kind once.
+  <T> T snapshot(Supplier<T> reads) {
+    known = new HashMap<>();
+    try {
+      return reads.get();
+    } finally {
+      known = null;
+    }
+  }
+
+  @SuppressWarnings("unchecked") // The arguments of a read decide the type of its answer.
+  private <T> T once(List<?> arguments, Supplier<T> read) {
+    Map<List<?>, Object> answers = known;
+    if (answers == null) {
+      return read.get();
+    }
+    Object answer = answers.get(arguments);
+    if (answer == null) {
+      answer = read.get();
+      answers.put(arguments, answer);
+    }
+    return (T) answer;
+  }
+
   @Override
   public <T extends HasMetadata> List<T> list(Class<T> type, Naming cluster) {
+    return once(List.of(type, cluster), () -> listNow(type, cluster));
+  }
+
+  private <T extends HasMetadata> List<T> listNow(Class<T> type, Naming cluster) {
     List<T> trimmed =
         bypassed
             ? candidates(type, cluster)
@@ -91,6 +126,10 @@ final class ConfirmingCache implements ObjectCache {
 
   @Override
   public <T extends HasMetadata> Optional<T> get(Class<T> type, String namespace, String name) {
+    return once(List.of(type, namespace, name), () -> getNow(type, namespace, name));
+  }
+
+  private <T extends HasMetadata> Optional<T> getNow(Class<T> type, String namespace, String name) {
     if (bypassed) {
       return read(type, namespace, name);
     }

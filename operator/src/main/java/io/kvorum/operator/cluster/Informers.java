@@ -22,11 +22,13 @@ import io.kvorum.crds.StoreState;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.operator.kubernetes.Pages;
 import io.kvorum.operator.kubernetes.Trimming;
+import io.kvorum.operator.members.PodMapper;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.users.UserReconciler;
 import io.kvorum.operator.workarounds.WatchedSource;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +37,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 
 /// The informer caches for the clusters' objects and for Nodes. A change to an object triggers a
 /// reconciliation of the cluster named in its label. A large object is only an outline in them;
@@ -177,15 +180,39 @@ public final class Informers implements ClusterCaches {
         context);
   }
 
-  /// Node changes trigger no reconciliation, because heartbeats would do so constantly.
-  private static WatchedSource<Node, StoreCluster> nodes(EventSourceContext<StoreCluster> context) {
+  /// A change of a Node triggers the clusters that have a Pod there. The others see it in their next
+  /// pass, because nodes come and go all the time.
+  private WatchedSource<Node, StoreCluster> nodes(EventSourceContext<StoreCluster> context) {
     return new WatchedSource<>(
         InformerEventSourceConfiguration.from(Node.class, StoreCluster.class)
             .withWatchAllNamespaces()
             .withInformerListLimit(NODES_PER_PAGE)
-            .withSecondaryToPrimaryMapper(_ -> Set.of())
+            // With this the SDK keeps no index, and calls the other mapper only for an event.
+            .withPrimaryToSecondaryMapper((StoreCluster _) -> Set.of())
+            .withSecondaryToPrimaryMapper(this::clustersOn)
+            .withOnAddFilter(_ -> false)
+            .withOnUpdateFilter((now, before) -> !essentials(now).equals(essentials(before)))
             .build(),
         context);
+  }
+
+  /// All of a Node but its heartbeats.
+  private static List<?> essentials(Node node) {
+    return Arrays.asList(
+        node.getSpec(),
+        node.getMetadata().getLabels(),
+        node.isMarkedForDeletion(),
+        PodMapper.isReady(node));
+  }
+
+  private Set<ResourceID> clustersOn(Node node) {
+    String name = node.getMetadata().getName();
+    WatchedSource<Pod, StoreCluster> pods = source(Pod.class);
+    return !pods.isRunning()
+        ? Set.of()
+        : pods.list(pod -> pod.getSpec() != null && name.equals(pod.getSpec().getNodeName()))
+            .flatMap(pod -> clusterOf(pod).stream())
+            .collect(Collectors.toSet());
   }
 
   @Override

@@ -11,6 +11,7 @@ import io.kvorum.crds.StoreClusterSpec;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.StoreState;
 import io.kvorum.operator.certificates.CertificateObserver;
+import io.kvorum.operator.cluster.Pace.Pause;
 import io.kvorum.operator.cluster.status.ClusterStats;
 import io.kvorum.operator.cluster.status.OperatorMetrics;
 import io.kvorum.operator.cluster.status.StatusBuilder;
@@ -20,12 +21,14 @@ import io.kvorum.operator.kubernetes.EventRecorder;
 import io.kvorum.operator.kubernetes.InstalledCrds;
 import io.kvorum.operator.kubernetes.StoreStates;
 import io.kvorum.operator.members.MemberCalls;
+import io.kvorum.operator.members.MemberCheck;
+import io.kvorum.operator.members.PodMapper;
 import io.kvorum.operator.model.CertificateState;
-import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.Decision;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
@@ -45,7 +48,9 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.IntSupplier;
@@ -59,30 +64,6 @@ import org.slf4j.LoggerFactory;
 /// observe, plan, perform one step, report. One thread at a time calls it.
 final class ManagedCluster implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ManagedCluster.class);
-
-  /// After a write, the next step follows immediately.
-  private static final Duration AFTER_A_WRITE = Duration.ofMillis(1);
-
-  /// The polling interval while the planner waits.
-  private static final Duration WHILE_WAITING = Duration.ofMillis(500);
-
-  /// A member whose image is already pulled starts within seconds, and that triggers no event.
-  private static final Duration WHILE_STARTING = Duration.ofMillis(100);
-
-  /// The source's clients wait for the operator to see the next phase.
-  private static final Duration DURING_A_FENCE = Duration.ofMillis(50);
-
-  /// How long a member's start is expected to take.
-  private static final Duration QUICK_START = Duration.ofSeconds(5);
-
-  /// The store intentionally rejects membership changes for a few seconds after a change.
-  private static final Duration AFTER_A_REJECTION = Duration.ofSeconds(1);
-
-  /// A hung member causes no Kubernetes event, so a stable cluster is polled too.
-  private static final Duration STABLE_POLL_INTERVAL = Duration.ofSeconds(5);
-
-  /// An observation is repeated if a volume grows during it, which each does once for an edit.
-  private static final int MOST_OBSERVATIONS = 20;
 
   /// Far more steps than a deletion has volumes.
   private static final int MOST_DELETION_STEPS = 1_000;
@@ -105,11 +86,13 @@ final class ManagedCluster implements AutoCloseable {
   private final AdminClient stores;
   private final CertificateObserver certificates;
   private final ConfirmingCache caches;
+  private final MemberCalls members;
   private final Observer observer;
   private final StepExecutor executor;
   private final ClusterAccounts users;
 
   private final RejectedSteps rejections = new RejectedSteps();
+  private final Pace pace = new Pace();
 
   /// Kept while the spec and the kept access are the same, because it caches the desired state.
   private ClusterSettings settings;
@@ -129,13 +112,8 @@ final class ManagedCluster implements AutoCloseable {
     this.stores = shared.stores().get();
     this.certificates = new CertificateObserver(client, shared.clusters());
     this.caches = new ConfirmingCache(client, shared.informers(), settings.naming());
-    this.observer =
-        new Observer(
-            client,
-            caches,
-            new MemberCalls(certificates, stores, shared.clock()),
-            applied,
-            shared.clock());
+    this.members = new MemberCalls(certificates, stores, shared.clock());
+    this.observer = new Observer(client, caches, members, applied, shared.clock());
     this.users = shared.users().attach(cluster, shared.stores().get(), certificates);
     this.executor =
         new StepExecutor(
@@ -155,9 +133,14 @@ final class ManagedCluster implements AutoCloseable {
     return settings.uid().equals(cluster.getMetadata().getUid());
   }
 
-  /// How long the running pass has been waiting for its members. Any thread may ask.
-  Duration silence() {
-    return stores.silence();
+  /// How long the pass on this thread has been waiting for its members. Any thread may ask.
+  Duration silence(Thread pass) {
+    return stores.silence(pass);
+  }
+
+  /// Tells whether the members answer otherwise than in the last pass.
+  MemberCheck memberCheck() {
+    return members.check().orElseThrow();
   }
 
   /// Whether the last pass saw a cut-over for which clients wait.
@@ -165,10 +148,10 @@ final class ManagedCluster implements AutoCloseable {
     return isTimeCritical;
   }
 
-  /// Takes one step, and returns the time until the next.
+  /// Takes one step, and returns the pause until the next.
   ///
   /// @param save writes the status, and returns false if the StoreCluster has changed
-  Duration reconcile(StoreCluster cluster, Predicate<StoreClusterStatus> save) {
+  Pause reconcile(StoreCluster cluster, Predicate<StoreClusterStatus> save) {
     ClusterView view = observe(cluster);
     Decision decision = plan(view.observed());
     if (AbsenceRules.mustConfirm(
@@ -183,7 +166,7 @@ final class ManagedCluster implements AutoCloseable {
     isTimeCritical = StandbyRules.isTimeCritical(situation);
     if (!(step instanceof Step.Wait || step instanceof Step.Done)
         && !holds(situation, step, cluster)) {
-      return WHILE_WAITING;
+      return pace.afterRefusal(observed.now());
     }
     // A standby has the users of its source.
     boolean hasOwnUsers = situation.importStage() != DataOrigin.ImportStage.STANDBY;
@@ -201,7 +184,7 @@ final class ManagedCluster implements AutoCloseable {
                 next -> performForUsers(cluster, seen, next));
     // Whoever waits for Ready may revert the edit at once, so the record comes first.
     if (outcome instanceof StepOutcome.Nothing && rememberAccess(situation).isPresent()) {
-      return AFTER_A_WRITE;
+      return Pause.NONE;
     }
     var result =
         new StepResult(
@@ -229,17 +212,59 @@ final class ManagedCluster implements AutoCloseable {
                 || essentials(status).equals(essentials(before)));
     boolean isSaved = canWait || report(shared, cluster, status, save);
     if (isTimeCritical) {
-      return isFresh ? DURING_A_FENCE : AFTER_A_WRITE;
+      return isFresh ? Pause.DURING_A_FENCE : Pause.NONE;
     }
     if (!isSaved) {
-      return WHILE_WAITING;
+      return pace.afterRefusal(observed.now());
     }
-    if (usersWait || isStarting(observed, step)) {
-      return WHILE_STARTING;
+    if (usersWait) {
+      return Pause.FOR_USERS;
     }
-    return isFresh && !observed.standby().cutOvers().isEmpty()
-        ? WHILE_WAITING
-        : pause(step, outcome);
+    if (isFresh && !observed.standby().cutOvers().isEmpty()) {
+      return Pause.SHORT;
+    }
+    return switch (outcome) {
+      case StepOutcome.Applied _, StepOutcome.Rejected _ -> pace.afterWrite();
+      case StepOutcome.Conflict _ -> Pause.AFTER_A_CONFLICT;
+      case StepOutcome.NotApplied _ -> pace.afterRefusal(observed.now());
+      case StepOutcome.Nothing _ ->
+          pace.atRest(
+              situation,
+              step,
+              untilNeeded(status, observed.now()),
+              time ->
+                  time.equals(observed.now())
+                      ? List.of(step, essentials(status), podStates(time))
+                      : outcomeAt(time, cluster, seen, result));
+    };
+  }
+
+  /// The time until the status, the certificates or the accounts need a pass.
+  private Duration untilNeeded(StoreClusterStatus status, Instant now) {
+    Instant confirmed = Objects.requireNonNullElse(status.observedTime(), now);
+    return Collections.min(
+        List.of(
+            Duration.between(now, confirmed.plus(StatusBuilder.HEARTBEAT)),
+            certificates.untilNextCheck(now),
+            users.needsPolling(settings) ? Pace.POLL_INTERVAL : StatusBuilder.HEARTBEAT));
+  }
+
+  /// The step, the essentials of the status and the Pods' states at a later time, if nothing else
+  /// changes.
+  private List<?> outcomeAt(
+      Instant time, StoreCluster cluster, ClusterView view, StepResult result) {
+    ObservedState later = view.observed().at(time);
+    return List.of(
+        plan(later).step(),
+        essentials(StatusBuilder.of(cluster, settings, later, view.details(), result)),
+        podStates(time));
+  }
+
+  /// A Pod's state depends on the time too: it counts as stuck or unready after some minutes.
+  private List<PodState.Present> podStates(Instant time) {
+    return caches.list(Pod.class, settings.naming()).stream()
+        .map(pod -> PodMapper.state(settings, pod, Map.of(), time))
+        .toList();
   }
 
   private Decision plan(ObservedState observed) {
@@ -300,19 +325,12 @@ final class ManagedCluster implements AutoCloseable {
   }
 
   private ClusterView observe(StoreCluster cluster) {
-    for (int attempt = 0; attempt < MOST_OBSERVATIONS; attempt++) {
-      Optional<ClusterView> view = tryToObserve(cluster);
-      if (view.isPresent()) {
-        return view.get();
-      }
-    }
-    throw new IllegalStateException(
-        "the volumes or the StoreState changed during each of %d observations"
-            .formatted(MOST_OBSERVATIONS));
+    members.check().ifPresent(check -> observer.note(check.replies()));
+    return caches.snapshot(() -> observeSnapshot(cluster));
   }
 
-  /// Empty if what the settings rest on has changed meanwhile.
-  private Optional<ClusterView> tryToObserve(StoreCluster cluster) {
+  /// The settings follow from the record and the volumes, so a step must rest on the same ones.
+  private ClusterView observeSnapshot(StoreCluster cluster) {
     followSpec(cluster);
     followCrds();
     // This includes the Pods of a previous cluster with the same name, which may be adopted.
@@ -321,17 +339,10 @@ final class ManagedCluster implements AutoCloseable {
             settings, caches.list(Pod.class, settings.naming()), shared.clock().instant());
     long volumeBytes = observer.smallestVolumeBytes(settings);
     settings = settings.withCaHash(found.authorities()).withSmallestVolume(volumeBytes);
-    ClusterView view =
-        observer.observe(
-            cluster,
-            settings,
-            new Observer.Environment(found, rejections.at(shared.clock().instant())));
-    // A volume that has grown meanwhile would make the cluster look ready with its former quota.
-    // And no step may rest on another record than the settings do.
-    return observer.smallestVolumeBytes(settings) == volumeBytes
-            && Observer.keptAccess(cluster, caches).equals(settings.access().kept())
-        ? Optional.of(view)
-        : Optional.empty();
+    return observer.observe(
+        cluster,
+        settings,
+        new Observer.Environment(found, rejections.at(shared.clock().instant())));
   }
 
   private StepOutcome perform(ClusterView view, Step step) {
@@ -395,7 +406,7 @@ final class ManagedCluster implements AutoCloseable {
       shared.events().record(cluster, true, Reason.TIMED_OUT, step.reason());
       return Optional.empty();
     }
-    return Optional.of(WHILE_WAITING);
+    return Optional.of(Pause.SHORT.length());
   }
 
   /// Takes all steps of a deletion. Nothing calls again once the StoreCluster is gone.
@@ -440,22 +451,6 @@ final class ManagedCluster implements AutoCloseable {
         Objects.requireNonNullElse(status.conditions(), List.<Condition>of()).stream()
             .map(each -> each.getStatus() + each.getReason())
             .toList());
-  }
-
-  private static boolean isStarting(ObservedState observed, Step step) {
-    ClusterRecord.Change change = observed.clusterRecord().change();
-    return step instanceof Step.Wait
-        && change != null
-        && Duration.between(change.startedAt(), observed.now()).abs().compareTo(QUICK_START) < 0;
-  }
-
-  private static Duration pause(Step step, StepOutcome outcome) {
-    return switch (outcome) {
-      case StepOutcome.Applied _, StepOutcome.Rejected _ -> AFTER_A_WRITE;
-      case StepOutcome.Conflict _, StepOutcome.NotApplied _ -> AFTER_A_REJECTION;
-      case StepOutcome.Nothing _ ->
-          step instanceof Step.Done ? STABLE_POLL_INTERVAL : WHILE_WAITING;
-    };
   }
 
   /// Logs one line per step, and records its Event. A repeated wait is logged once.

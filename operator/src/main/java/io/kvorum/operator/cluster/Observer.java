@@ -1,7 +1,6 @@
 package io.kvorum.operator.cluster;
 
 import io.fabric8.kubernetes.api.model.ConfigMap;
-import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.IntOrString;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
@@ -36,6 +35,7 @@ import io.kvorum.operator.members.NodeMapper;
 import io.kvorum.operator.members.PodDryRun;
 import io.kvorum.operator.members.PodMapper;
 import io.kvorum.operator.members.SpaceRules;
+import io.kvorum.operator.members.StartProblems;
 import io.kvorum.operator.model.CertificateState;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.MemberDetails;
@@ -87,6 +87,7 @@ public final class Observer {
   private final MemberStatusSource store;
   private final AppliedObjects applied;
   private final PodDryRun dryRun;
+  private final StartProblems startProblems;
   private final RecoveryObserver recoveries;
   private final StandbyObserver standbys;
   private final Clock clock;
@@ -103,6 +104,7 @@ public final class Observer {
     this.applied = applied;
 
     this.dryRun = new PodDryRun(client);
+    this.startProblems = new StartProblems(new PodEvents(client));
     this.recoveries = new RecoveryObserver(client, caches, clock);
     this.standbys = new StandbyObserver(client, caches, clock);
     this.clock = clock;
@@ -227,7 +229,9 @@ public final class Observer {
                 clusterRecord,
                 recovery == null ? null : candidate(settings, recovery, nodes),
                 statuses.values(),
-                pods),
+                pods,
+                members.stream()
+                    .anyMatch(member -> member.seed() && member.pod() instanceof PodState.Present)),
             around.certificates(),
             nodes,
             standby,
@@ -235,6 +239,11 @@ public final class Observer {
             schedules(settings, clusterRecord));
     return new ClusterView(
         observed, details(pods, statuses, now), answers.endpoints(), storeMembers, state);
+  }
+
+  /// Takes in the members' replies between two observations.
+  void note(Collection<StatusOutcome> replies) {
+    recoveries.note(replies);
   }
 
   /// Only a hibernation looks at the schedules, so they are in no cache.
@@ -642,7 +651,7 @@ public final class Observer {
       Optional<String> unbound =
           reply != null || now.isBefore(PodMapper.created(pod).plus(PodMapper.SLOW_TO_START))
               ? Optional.empty()
-              : new PodEvents(client).unboundClaim(pod);
+              : startProblems.unboundClaim(pod, now);
       details.put(
           name,
           new MemberDetails(
@@ -667,17 +676,10 @@ public final class Observer {
         .filter(_ -> !answers && !PodMapper.awaitsVolume(pod, now))
         .or(() ->
             PodMapper.terminationMessage(pod, now).filter(_ -> !answers && !PodMapper.isReady(pod)))
-        .or(() -> slow && PodMapper.isBeingCreated(pod) ? latestWarning(pod) : Optional.empty())
+        .or(() ->
+            slow && PodMapper.isBeingCreated(pod)
+                ? startProblems.warning(pod, now)
+                : Optional.empty())
         .or(() -> PodMapper.otherContainer(pod, slow));
-  }
-
-  /// The message of the Pod's latest Event if that is a Warning, and otherwise empty. The kubelet
-  /// reports a failed mount only through an Event.
-  private Optional<String> latestWarning(Pod pod) {
-    return new PodEvents(client)
-        .warning(pod)
-        // This is normal while a volume is still attached to its previous node.
-        .filter(event -> !"FailedAttachVolume".equals(event.getReason()))
-        .map(Event::getMessage);
   }
 }

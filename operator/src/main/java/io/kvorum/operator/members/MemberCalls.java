@@ -70,6 +70,8 @@ public final class MemberCalls implements MemberStatusSource {
   /// By member ID.
   private final Map<String, SnapshotProgress> snapshots = new TreeMap<>();
 
+  private @Nullable MemberCheck check;
+
   public MemberCalls(CertificateObserver certificates, AdminClient stores, InstantSource clock) {
     this.clock = clock;
     this.certificates = certificates;
@@ -90,7 +92,8 @@ public final class MemberCalls implements MemberStatusSource {
         each -> memberIds.put(each.getMetadata().getName(), MemberMapper.record(each).memberId()));
     endpoints.replaceAll(
         (name, each) -> each.expecting(clusterRecord.clusterId(), memberIds.get(name)));
-    statuses.putAll(stores.statuses(endpoints));
+    Map<String, StatusOutcome> answered = stores.statuses(endpoints);
+    statuses.putAll(answered);
     var replies = new TreeMap<String, StatusReply>();
     statuses.forEach((name, outcome) -> {
       if (health(clusterRecord, outcome) instanceof MemberHealth.Up
@@ -112,12 +115,17 @@ public final class MemberCalls implements MemberStatusSource {
                     space(settings, Objects.requireNonNull(pods.get(name)), reply),
                     hashes.getOrDefault(name, new MemberHealth.Hash.Unknown())))));
     stores.keepOnly(List.copyOf(endpoints.values()));
-    ReadResult<List<MemberReply>> list = list(clusterRecord, statuses, endpoints);
-    if (list instanceof ReadResult.Known<List<MemberReply>>(var entries)) {
-      noteSnapshots(replies.values(), entries);
+    ReadResult<MemberCheck.Listing> list = list(clusterRecord, statuses, endpoints);
+    MemberCheck.Listing listing =
+        list instanceof ReadResult.Known<MemberCheck.Listing>(var known) ? known : null;
+    if (listing != null) {
+      noteSnapshots(replies.values(), listing.entries());
     }
+    var quotas = new HashMap<String, Long>();
+    pods.forEach((name, pod) -> quotas.put(name, MemberArguments.quotaBytes(pod)));
+    check = new MemberCheck(stores, settings.runsEtcd(), endpoints, quotas, answered, listing);
     String clusterId = clusterRecord.clusterId();
-    if (list instanceof ReadResult.Known<?> && clusterId != null && !settings.runsEtcd()) {
+    if (listing != null && clusterId != null && !settings.runsEtcd()) {
       // A member that hears no peer cannot know that its clients would be served elsewhere.
       replies.forEach((name, reply) -> {
         MemberEndpoint endpoint = Objects.requireNonNull(endpoints.get(name));
@@ -129,6 +137,11 @@ public final class MemberCalls implements MemberStatusSource {
       });
     }
     return new Answers(statuses, endpoints, listed(settings, clusterRecord, list, storeMembers));
+  }
+
+  /// The check of the last answers; empty before the first.
+  public Optional<MemberCheck> check() {
+    return Optional.ofNullable(check);
   }
 
   /// Records the progress of each snapshot transfer, and forgets those that have ended. It uses the
@@ -319,7 +332,7 @@ public final class MemberCalls implements MemberStatusSource {
   }
 
   /// Gets the member list from the leader or, failing that, from a voter that has a leader.
-  private ReadResult<List<MemberReply>> list(
+  private ReadResult<MemberCheck.Listing> list(
       ClusterRecord clusterRecord,
       Map<String, StatusOutcome> statuses,
       Map<String, MemberEndpoint> endpoints) {
@@ -334,7 +347,8 @@ public final class MemberCalls implements MemberStatusSource {
     String why = "no reachable voter has a leader";
     for (String name : candidates.subList(0, Math.min(LIST_ATTEMPTS, candidates.size()))) {
       try {
-        return new ReadResult.Known<>(stores.members(Objects.requireNonNull(endpoints.get(name))));
+        MemberEndpoint endpoint = Objects.requireNonNull(endpoints.get(name));
+        return new ReadResult.Known<>(new MemberCheck.Listing(endpoint, stores.members(endpoint)));
       } catch (StoreException e) {
         why = Objects.requireNonNullElse(e.getMessage(), why);
       }
@@ -345,13 +359,13 @@ public final class MemberCalls implements MemberStatusSource {
   private ReadResult<List<MemberListEntry>> listed(
       ClusterSettings settings,
       ClusterRecord clusterRecord,
-      ReadResult<List<MemberReply>> list,
+      ReadResult<MemberCheck.Listing> list,
       Collection<StoreMember> storeMembers) {
     return switch (list) {
-      case ReadResult.Unknown<List<MemberReply>>(var why) -> new ReadResult.Unknown<>(why);
-      case ReadResult.Known<List<MemberReply>>(var entries) ->
+      case ReadResult.Unknown<MemberCheck.Listing>(var why) -> new ReadResult.Unknown<>(why);
+      case ReadResult.Known<MemberCheck.Listing>(var listing) ->
           new ReadResult.Known<>(
-              entries.stream()
+              listing.entries().stream()
                   .map(entry ->
                       new MemberListEntry(
                           entry.id(),

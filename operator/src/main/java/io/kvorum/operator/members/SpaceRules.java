@@ -61,10 +61,14 @@ public final class SpaceRules {
   private static Optional<Step> compact(Situation s) {
     return usages(s)
         .filter(usage -> s.desired().quota().compactsUnderPressure() && usage.oldRevision() > 0)
-        .filter(usage ->
-            noSpace(s).findAny().isPresent() || usage.liveBytes() >= COMPACT_FROM * quota(s, usage))
+        .filter(usage -> noSpace(s).findAny().isPresent() || isUnderPressure(s, usage))
         .findFirst()
         .map(usage -> new Step.Compact(usage.oldRevision(), "the store is nearing its quota"));
+  }
+
+  /// Whether the data takes so much of the quota that old revisions are compacted.
+  public static boolean isUnderPressure(Situation s, SpaceUsage usage) {
+    return usage.liveBytes() >= COMPACT_FROM * quota(s, usage);
   }
 
   /// Defragments one voter at a time, the leader last, and only while all are healthy.

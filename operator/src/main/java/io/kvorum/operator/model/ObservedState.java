@@ -34,6 +34,26 @@ public record ObservedState(
     long generation,
     ReadResult<List<Schedule>> schedules) {
 
+  /// The same observation at another time.
+  public ObservedState at(Instant time) {
+    return new ObservedState(
+        time,
+        clusterRecord,
+        supports,
+        members,
+        membership,
+        clusterId,
+        leftovers,
+        rejected,
+        requests,
+        recovery,
+        certificates,
+        nodes,
+        standby,
+        generation,
+        schedules);
+  }
+
   /// The volumes that have no StoreMember, from this cluster and from previous ones.
   public List<String> existingVolumes() {
     return Stream.concat(

@@ -75,12 +75,14 @@ public final class RecoveryObserver {
     this.progress = new JobProgress(client);
   }
 
+  /// @param hasSeedPod whether the first member has a Pod. Retired volumes matter only until then
   public RecoveryState observe(
       StoreCluster cluster,
       ClusterRecord clusterRecord,
       @Nullable ObservedMember candidate,
       Collection<StatusOutcome> statuses,
-      Map<String, Pod> pods) {
+      Map<String, Pod> pods,
+      boolean hasSeedPod) {
     Instant now = clock.instant();
 
     RecoveryRecord recovery = clusterRecord.origin().recovery();
@@ -124,7 +126,7 @@ public final class RecoveryObserver {
             ? fencedVolumes(cluster)
             : unlabelledVolumes(cluster, clusterRecord),
         clusterRecord.equals(ClusterRecord.NONE) ? strayJobs(cluster) : List.of(),
-        clusterRecord.bootstrapped() ? List.of() : retiredVolumes(cluster));
+        clusterRecord.bootstrapped() || hasSeedPod ? List.of() : retiredVolumes(cluster));
   }
 
   private List<RecoveryState.RetiredVolume> retiredVolumes(StoreCluster cluster) {
@@ -300,19 +302,25 @@ public final class RecoveryObserver {
         ancestors.isEmpty() ? null : ancestors);
   }
 
+  /// Notes the revisions in replies that came between two observations.
+  public void note(Collection<StatusOutcome> statuses) {
+    for (StatusOutcome outcome : statuses) {
+      if (outcome instanceof StatusOutcome.Replied(var reply)
+          && reply.clusterId().equals(seen.clusterId())) {
+        seen = new Seen(seen.clusterId(), Math.max(seen.revision(), reply.revision()));
+      }
+    }
+  }
+
   private long remember(ClusterRecord clusterRecord, Collection<StatusOutcome> statuses) {
     String id = Objects.toString(clusterRecord.clusterId(), "");
     long highest =
         Math.max(
             clusterRecord.lastSeen().highestRevision(),
             seen.clusterId().equals(id) ? seen.revision() : 0);
-    for (StatusOutcome outcome : statuses) {
-      if (outcome instanceof StatusOutcome.Replied(var reply) && reply.clusterId().equals(id)) {
-        highest = Math.max(highest, reply.revision());
-      }
-    }
     seen = new Seen(id, highest);
-    return highest;
+    note(statuses);
+    return seen.revision();
   }
 
   /// A schedule keeps its newest StoreBackups, so these cover the scheduled backups too.

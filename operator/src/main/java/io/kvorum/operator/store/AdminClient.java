@@ -1,5 +1,7 @@
 package io.kvorum.operator.store;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
@@ -48,6 +50,7 @@ import io.kvorum.node.proto.etcd.StatusResponse;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.SpaceUsage;
 import io.kvorum.operator.model.StoreAlarm;
+import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
@@ -131,6 +134,10 @@ public final class AdminClient implements AutoCloseable {
   private static final ChannelFactory FACTORY =
       new ChannelFactory("members", ChannelFactory.Timeouts.pingingEvery(KEEP_ALIVE));
 
+  /// The connections with the same certificates share a context, as long as one of them is open.
+  private static final Cache<MemberEndpoint.Certificates, SslContext> CONTEXTS =
+      CacheBuilder.newBuilder().weakValues().build();
+
   private final Map<MemberEndpoint, ManagedChannel> channels = new ConcurrentHashMap<>();
 
   private final Set<MemberEndpoint> watched = ConcurrentHashMap.newKeySet();
@@ -143,9 +150,10 @@ public final class AdminClient implements AutoCloseable {
   private volatile Runnable leaderLost = () -> {};
   private volatile Login login = Login.NONE;
   private long nextLoginNanos = System.nanoTime();
+  private volatile boolean isClosed;
 
-  /// When the latest call began, by `System.nanoTime`; null once a call has ended.
-  private volatile @Nullable Long askedNanos;
+  /// Since when each thread has been waiting for members, by `System.nanoTime`.
+  private final Map<Thread, Long> askedNanos = new ConcurrentHashMap<>();
 
   /// The result of a Status call: a reply, or the reason why there is none.
   public sealed interface StatusOutcome {
@@ -159,6 +167,15 @@ public final class AdminClient implements AutoCloseable {
   public AdminClient(SeenRevisions revisions, Runnable guard) {
     this.guard = guard;
     this.revisions = revisions;
+  }
+
+  /// Loads what a first call needs. A channel connects only for a call, so this one never does.
+  public static void warmUp(MemberEndpoint.Certificates tls) {
+    dial(new MemberEndpoint("127.0.0.1", 1, "sample.invalid", tls)).shutdownNow();
+    var _ = reply(StatusResponse.getDefaultInstance(), new Metadata());
+    var _ = MaintenanceGrpc.getServiceDescriptor();
+    var _ = ClusterGrpc.getServiceDescriptor();
+    var _ = KVGrpc.getServiceDescriptor();
   }
 
   /// Sets the passwords to try, in order, when a client port rejects a call.
@@ -194,12 +211,12 @@ public final class AdminClient implements AutoCloseable {
         outcomes.put(name, new StatusOutcome.Silent(String.valueOf(e.getMessage())));
       }
     });
-    askedNanos = System.nanoTime();
+    askedNanos.put(Thread.currentThread(), System.nanoTime());
     try {
       calls.forEach((name, call) ->
           outcomes.put(name, await(endpoints.getOrDefault(name, NOWHERE), call, true)));
     } finally {
-      askedNanos = null;
+      askedNanos.remove(Thread.currentThread());
     }
     if (outcomes.values().stream().allMatch(StatusOutcome.Silent.class::isInstance)) {
       logOut();
@@ -207,9 +224,9 @@ public final class AdminClient implements AutoCloseable {
     return outcomes;
   }
 
-  /// How long the latest call has been waiting for members; zero if none is. Any thread may ask.
-  public Duration silence() {
-    Long asked = askedNanos;
+  /// How long a thread has been waiting for members; zero if it is not. Any thread may ask.
+  public Duration silence(Thread caller) {
+    Long asked = askedNanos.get(caller);
     return asked == null ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - asked);
   }
 
@@ -328,6 +345,11 @@ public final class AdminClient implements AutoCloseable {
   /// the same member comes first to bring that state up to date.
   public List<MemberReply> members(MemberEndpoint endpoint) {
     read(endpoint);
+    return memberList(endpoint);
+  }
+
+  /// The same in one call, for a member that is known to serve it linearizably.
+  public List<MemberReply> memberList(MemberEndpoint endpoint) {
     var request = MemberListRequest.newBuilder().setLinearizable(true).build();
     return call(
         endpoint,
@@ -524,7 +546,7 @@ public final class AdminClient implements AutoCloseable {
   private <T> T call(MemberEndpoint endpoint, String operation, Function<Channel, T> call) {
     for (boolean mayLogIn = true; ; mayLogIn = false) {
       guard.run();
-      askedNanos = System.nanoTime();
+      askedNanos.put(Thread.currentThread(), System.nanoTime());
       try {
         return call.apply(channel(endpoint));
       } catch (StatusRuntimeException e) {
@@ -534,7 +556,7 @@ public final class AdminClient implements AutoCloseable {
               operation, endpoint, ErrorType.of(e.getStatus()), why(e.getStatus()));
         }
       } finally {
-        askedNanos = null;
+        askedNanos.remove(Thread.currentThread());
       }
     }
   }
@@ -609,8 +631,12 @@ public final class AdminClient implements AutoCloseable {
   }
 
   private Channel channel(MemberEndpoint endpoint) {
-    return ClientInterceptors.intercept(
-        channels.computeIfAbsent(endpoint, AdminClient::dial), login);
+    ManagedChannel channel = channels.computeIfAbsent(endpoint, AdminClient::dial);
+    // Another thread may still call after the close, and must leave no connection behind.
+    if (isClosed) {
+      drop(endpoint);
+    }
+    return ClientInterceptors.intercept(channel, login);
   }
 
   private static ManagedChannel dial(MemberEndpoint endpoint) {
@@ -622,12 +648,21 @@ public final class AdminClient implements AutoCloseable {
     if (!tls.missing().isEmpty()) {
       throw unusable(endpoint, tls, "it has no " + String.join(", ", tls.missing()));
     }
+    SslContext context = CONTEXTS.getIfPresent(tls);
+    if (context == null) {
+      context = context(endpoint, tls);
+      CONTEXTS.put(tls, context);
+    }
+    return FACTORY.connect(address, context, endpoint.host(), endpoint);
+  }
+
+  private static SslContext context(MemberEndpoint endpoint, MemberEndpoint.Certificates tls) {
     try {
       List<X509Certificate> authorities = tls.chain("ca.crt");
       PrivateKey key = tls.privateKey();
       var client =
           new ClientTls(ClientTls.Verification.AS_JDK, authorities, tls.chain("tls.crt"), key);
-      return FACTORY.connect(address, client.context(SslProvider.JDK), endpoint.host(), endpoint);
+      return client.context(SslProvider.JDK);
     } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
       throw unusable(endpoint, tls, String.valueOf(e.getMessage()));
     }
@@ -677,6 +712,7 @@ public final class AdminClient implements AutoCloseable {
 
   @Override
   public void close() {
+    isClosed = true;
     List.copyOf(channels.keySet()).forEach(this::drop);
   }
 }

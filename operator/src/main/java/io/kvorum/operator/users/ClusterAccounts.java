@@ -261,6 +261,12 @@ public final class ClusterAccounts {
         : AuthRules.CONFIGURING;
   }
 
+  /// Whether [#sync] must be called every few seconds. Neither the store's accounts nor the users'
+  /// Secrets cause events.
+  public boolean needsPolling(ClusterSettings settings) {
+    return settings.spec().auth() != null || !declared.isEmpty() || finding(settings) != null;
+  }
+
   /// Whether authentication was enabled when the store was last read; empty if it has not been.
   public Optional<Boolean> isAuthEnabled() {
     return session().map(each -> each.last().get()).map(seen -> seen.store().enabled());

@@ -2,6 +2,8 @@ package io.kvorum.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.NodeBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.utils.Serialization;
@@ -19,11 +21,12 @@ import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.testkit.Await;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/// The operator's own writes do not outlast what the watch knows.
+/// The operator's own writes do not outlast what the watch knows, and changes trigger passes.
 final class InformersTest {
   private static final Duration BOUND = Duration.ofMinutes(1);
 
@@ -81,6 +84,32 @@ final class InformersTest {
     });
   }
 
+  @Test
+  void cordon_triggersTheClusterOnThatNode() {
+    Node node =
+        client
+            .resource(new NodeBuilder().withNewMetadata().withName("a").endMetadata().build())
+            .create();
+    Pod pod = Demo.pod(settings);
+    pod.getSpec().setNodeName("a");
+    client.resource(pod).create();
+    client.resource(Demo.cluster("")).create();
+    var informers = new Informers(true);
+    var seen = new ConcurrentLinkedQueue<Node>();
+
+    run(
+        new Idle(informers, () -> seen.addAll(informers.nodes())),
+        _ -> {
+          Await.until("the first pass", BOUND, () -> !seen.isEmpty());
+          client.resource(node.edit().withNewSpec().withUnschedulable().endSpec().build()).update();
+
+          Await.until(
+              "a pass sees the cordon",
+              BOUND,
+              () -> seen.stream().anyMatch(each -> each.getSpec() != null));
+        });
+  }
+
   private static StoreMember member(String fields) {
     return Serialization.unmarshal(
         "metadata: {name: demo-1}\nspec: {clusterRef: {name: demo}, %s}".formatted(fields),
@@ -100,18 +129,21 @@ final class InformersTest {
   }
 
   private void run(Consumer<Informers> test) {
-    var informers = new Informers(false);
+    run(new Idle(new Informers(false), () -> {}), test);
+  }
+
+  private void run(Idle reconciler, Consumer<Informers> test) {
     var operator = new Operator(overrider -> overrider.withKubernetesClient(client));
-    operator.register(new Idle(informers));
+    operator.register(reconciler);
     operator.start();
     try {
-      test.accept(informers);
+      test.accept(reconciler.informers());
     } finally {
       operator.stop();
     }
   }
 
-  private record Idle(Informers informers) implements Reconciler<StoreCluster> {
+  private record Idle(Informers informers, Runnable onPass) implements Reconciler<StoreCluster> {
     @Override
     public List<EventSource<?, StoreCluster>> prepareEventSources(
         EventSourceContext<StoreCluster> context) {
@@ -121,6 +153,7 @@ final class InformersTest {
     @Override
     public UpdateControl<StoreCluster> reconcile(
         StoreCluster cluster, Context<StoreCluster> context) {
+      onPass.run();
       return UpdateControl.noUpdate();
     }
   }

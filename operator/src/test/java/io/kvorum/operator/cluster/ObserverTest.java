@@ -186,10 +186,10 @@ final class ObserverTest {
         .always();
     ClusterRecord record =
         ClusterRecord.NONE.restoring(new RestoreRecord("demo-1", "", null, null));
-    assertThat(observer.observe(Demo.cluster(""), record, null, List.of(), Map.of()).job())
+    assertThat(observer.observe(Demo.cluster(""), record, null, List.of(), Map.of(), false).job())
         .isInstanceOf(RestoreJobState.Unknown.class);
     now.set(Instant.ofEpochSecond(120));
-    assertThat(observer.observe(Demo.cluster(""), record, null, List.of(), Map.of()).job())
+    assertThat(observer.observe(Demo.cluster(""), record, null, List.of(), Map.of(), false).job())
         .isInstanceOf(RestoreJobState.Unsettled.class);
   }
 

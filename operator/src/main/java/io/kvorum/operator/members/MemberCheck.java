@@ -1,0 +1,115 @@
+package io.kvorum.operator.members;
+
+import io.kvorum.operator.model.SpaceUsage;
+import io.kvorum.operator.store.AdminClient;
+import io.kvorum.operator.store.AdminClient.StatusOutcome;
+import io.kvorum.operator.store.MemberEndpoint;
+import io.kvorum.operator.store.MemberReply;
+import io.kvorum.operator.store.StatusReply;
+import io.kvorum.operator.store.StoreException;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/// Asks whether the members still answer as they did in a pass. A hung member causes no event in
+/// Kubernetes, and this costs a fraction of a pass.
+public final class MemberCheck {
+  /// Space counts in steps of this many percent. Every threshold of the rules is a multiple of it.
+  private static final int PERCENT_STEP = 5;
+
+  /// The member list, and the member that served it.
+  record Listing(MemberEndpoint from, List<MemberReply> entries) {}
+
+  private final AdminClient stores;
+  private final boolean runsEtcd;
+  private final Map<String, MemberEndpoint> endpoints;
+  private final Map<String, Long> quotaBytes;
+  private final @Nullable Listing listing;
+  private final Map<String, List<?>> expected;
+  private final Map<String, StatusOutcome.Replied> latest = new ConcurrentHashMap<>();
+
+  /// The maps are by the members' names.
+  MemberCheck(
+      AdminClient stores,
+      boolean runsEtcd,
+      Map<String, MemberEndpoint> endpoints,
+      Map<String, Long> quotaBytes,
+      Map<String, StatusOutcome> statuses,
+      @Nullable Listing listing) {
+    this.stores = stores;
+    this.runsEtcd = runsEtcd;
+    this.endpoints = endpoints;
+    this.quotaBytes = quotaBytes;
+    this.listing = listing;
+    this.expected = essentials(statuses);
+  }
+
+  /// Whether an answer differs in something that the planner or the status goes by. Any thread may
+  /// call it.
+  public boolean findsChange() {
+    Map<String, StatusOutcome> statuses = stores.statuses(endpoints);
+    statuses.forEach((name, outcome) -> {
+      if (outcome instanceof StatusOutcome.Replied replied) {
+        latest.put(name, replied);
+      }
+    });
+    return !essentials(statuses).equals(expected) || (listing != null && !stillServes(listing));
+  }
+
+  /// The last reply of each member to this check. A recovery must know their revisions.
+  public Collection<StatusOutcome> replies() {
+    return List.copyOf(latest.values());
+  }
+
+  /// The list is linearizable, so it also proves the quorum.
+  private boolean stillServes(Listing before) {
+    try {
+      List<MemberReply> entries =
+          runsEtcd ? stores.members(before.from()) : stores.memberList(before.from());
+      return entries.equals(before.entries());
+    } catch (StoreException _) {
+      return false;
+    }
+  }
+
+  /// A silent member is left out, whatever the cause.
+  private Map<String, List<?>> essentials(Map<String, StatusOutcome> statuses) {
+    var all = new HashMap<String, List<?>>();
+    statuses.forEach((name, outcome) -> {
+      if (outcome instanceof StatusOutcome.Replied(var reply)) {
+        all.put(name, essentials(reply, Objects.requireNonNull(quotaBytes.get(name))));
+      }
+    });
+    return all;
+  }
+
+  /// All of a reply but what changes with every write.
+  private static List<?> essentials(StatusReply reply, long quotaBytes) {
+    SpaceUsage space = reply.space();
+    return List.of(
+        reply.clusterId(),
+        reply.memberId(),
+        reply.leader(),
+        reply.learner(),
+        reply.version(),
+        reply.featureLevel(),
+        reply.throttlingMillicores(),
+        reply.alarms(),
+        reply.stateId(),
+        reply.degradation().isEmpty(),
+        reply.closed(),
+        reply.snapshotPercents(),
+        reply.incompatiblePeers(),
+        steps(space.databaseBytes(), quotaBytes),
+        steps(space.liveBytes(), quotaBytes),
+        steps(space.diskTotalBytes() - space.diskFreeBytes(), space.diskTotalBytes()));
+  }
+
+  private static long steps(long part, long whole) {
+    return whole == 0 ? 0 : 100 * part / whole / PERCENT_STEP;
+  }
+}
