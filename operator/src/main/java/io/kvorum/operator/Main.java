@@ -19,6 +19,7 @@ import io.kvorum.operator.backup.BackupReconciler;
 import io.kvorum.operator.backup.ScheduleReconciler;
 import io.kvorum.operator.cluster.ClusterReconciler;
 import io.kvorum.operator.cluster.OperationReconciler;
+import io.kvorum.operator.cluster.WarmUp;
 import io.kvorum.operator.cluster.status.OperatorMetrics;
 import io.kvorum.operator.kubernetes.EventRecorder;
 import io.kvorum.operator.kubernetes.InformerClient;
@@ -104,6 +105,7 @@ public final class Main {
         TimeUnit.SECONDS,
         HeapGrowth.ofProcess(() -> 0)::poll);
     KubernetesClient unguarded = client();
+    Thread warmUp = Thread.ofPlatform().name("warm-up").daemon().start(() -> WarmUp.run(unguarded));
     var guard =
         new WriteGuard(
             unguarded,
@@ -153,6 +155,8 @@ public final class Main {
             Thread.ofPlatform().name("crds").daemon().factory()));
     operator.start();
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(operator, leadership), "stop"));
+    // Only the readiness waits for it. The passes have begun.
+    warmUp.join();
     started.set(true);
     LOG.info(
         "operator {} started; health on port {}; namespaces: {}",
