@@ -35,6 +35,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.URI;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -97,6 +98,9 @@ final class FakeMembers implements ResourceEventHandler<Pod>, AutoCloseable {
   public void onAdd(Pod pod) {
     long seenNanos = System.nanoTime();
     String name = pod.getMetadata().getName();
+    if (!isPlayed(pod)) {
+      return;
+    }
     String address = Loopback.next(ADMIN_PORT);
     try {
       servers.put(name, server(name, address).start());
@@ -107,11 +111,6 @@ final class FakeMembers implements ResourceEventHandler<Pod>, AutoCloseable {
         .resource(pod)
         .subresource("status")
         .patch(PatchContext.of(PatchType.JSON_MERGE), RUNNING.replace("ADDRESS", address));
-    // The operator would search the Events of a claim without a volume in each pass.
-    client
-        .persistentVolumeClaims()
-        .withName(name)
-        .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\": {\"volumeName\": \"none\"}}");
     awaited.getOrDefault(name, new CompletableFuture<>()).complete(seenNanos);
   }
 
@@ -120,7 +119,13 @@ final class FakeMembers implements ResourceEventHandler<Pod>, AutoCloseable {
 
   @Override
   public void onDelete(Pod pod, boolean isFinalStateUnknown) {
-    Objects.requireNonNull(servers.remove(pod.getMetadata().getName())).shutdownNow();
+    if (isPlayed(pod)) {
+      Objects.requireNonNull(servers.remove(pod.getMetadata().getName())).shutdownNow();
+    }
+  }
+
+  private static boolean isPlayed(Pod pod) {
+    return "none".equals(pod.getSpec().getSchedulerName());
   }
 
   private Server server(String name, String address) {
@@ -184,7 +189,7 @@ final class FakeMembers implements ResourceEventHandler<Pod>, AutoCloseable {
     private volatile long listedNanos;
 
     synchronized int start(String name, String peerUrl) {
-      int id = Integer.parseInt(name.substring(name.lastIndexOf('-') + 1));
+      int id = serial(name);
       if (members.getMembersCount() == 0) {
         members.addMembersBuilder().setID(id).addPeerURLs(peerUrl);
       }
@@ -207,7 +212,7 @@ final class FakeMembers implements ResourceEventHandler<Pod>, AutoCloseable {
     }
 
     synchronized MemberAddResponse add(MemberAddRequest request) {
-      int id = members.getMembersCount() + 1;
+      int id = serial(URI.create(request.getPeerURLs(0)).getHost().split("\\.", 2)[0]);
       members
           .addMembersBuilder()
           .setID(id)
@@ -222,7 +227,14 @@ final class FakeMembers implements ResourceEventHandler<Pod>, AutoCloseable {
     }
 
     private Member.Builder member(long id) {
-      return members.getMembersBuilder((int) id - 1);
+      return members.getMembersBuilderList().stream()
+          .filter(member -> member.getID() == id)
+          .findFirst()
+          .orElseThrow();
+    }
+
+    private static int serial(String name) {
+      return Integer.parseInt(name.substring(name.lastIndexOf('-') + 1));
     }
   }
 }

@@ -31,10 +31,12 @@ import org.junit.jupiter.api.io.TempDir;
 final class OperatorLoadIT {
   private static final int CLUSTERS = Integer.getInteger("clusters", Effort.choose(20, 200));
   private static final int UNREACHABLE = Math.ceilDiv(CLUSTERS, 10);
+  private static final int UNSCHEDULABLE = Math.ceilDiv(CLUSTERS, 2);
   private static final int MEMBERS = 3;
   private static final int REPAIRS = 15;
   private static final int LARGE_CONFIG_MAPS = 300;
   private static final Duration MEASUREMENT = Duration.ofSeconds(60);
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
   private static final Duration BOUND = ClusterFixture.SETTLES.plusSeconds(5L * CLUSTERS);
 
   @Test
@@ -68,6 +70,48 @@ final class OperatorLoadIT {
       assertWithinMemoryLimit(kubernetes, pid);
       restart(kubernetes, members, pid);
     }
+  }
+
+  @Test
+  void operator_formsACluster_besideUnschedulableOnes(@TempDir Path directory) throws Exception {
+    try (var kubernetes = LocalKubernetes.start(directory.resolve("state"), "--no-sample");
+        var client = client(kubernetes);
+        var _ = new FakeMembers(client)) {
+      long pid = operatorPid(kubernetes);
+      printForming(kubernetes, pid, 0, "as the first");
+      printForming(kubernetes, pid, 1, "beside no unschedulable one");
+
+      apply(
+          kubernetes,
+          IntStream.range(0, UNSCHEDULABLE).mapToObj(i -> "unschedulable" + i),
+          "podTemplate: {spec: {nodeSelector: {pool: none}}}");
+      Await.until(
+          "all wait for a node",
+          BOUND,
+          POLL_INTERVAL,
+          () ->
+              kubernetes
+                      .custom("storeclusters")
+                      .path("items")
+                      .valueStream()
+                      .filter(each -> each.at("/status/conditions").toString().contains("Unsched"))
+                      .count()
+                  == UNSCHEDULABLE);
+      printUsage(kubernetes, pid);
+      printForming(kubernetes, pid, 2, "beside %d unschedulable ones".formatted(UNSCHEDULABLE));
+    }
+  }
+
+  private static void printForming(Kubernetes kubernetes, long pid, int cluster, String when) {
+    Duration cpu = cpu(pid);
+    long begun = System.nanoTime();
+    apply(kubernetes, Stream.of("c" + cluster), FakeMembers.SPEC);
+    kubernetes.awaitSettled("c" + cluster, MEMBERS, ClusterFixture.SETTLES);
+    System.out.printf(
+        "forming a cluster %s took %d ms, in which the operator used %d ms of CPU time%n",
+        when,
+        Duration.ofNanos(System.nanoTime() - begun).toMillis(),
+        cpu(pid).minus(cpu).toMillis());
   }
 
   /// The first operator gets them from its watch, and the second from its list.
@@ -158,21 +202,25 @@ final class OperatorLoadIT {
   }
 
   private static void create(Kubernetes kubernetes, int from, int to) {
+    apply(kubernetes, IntStream.range(from, to).mapToObj(i -> "c" + i), FakeMembers.SPEC);
+    awaitHealthy(kubernetes, to);
+  }
+
+  private static void apply(Kubernetes kubernetes, Stream<String> names, String spec) {
     Kubernetes.mustSucceed(
         kubernetes.launch("create", "-f", "-"),
-        IntStream.range(from, to)
-            .mapToObj(i ->
-                "{apiVersion: kvorum.io/v1beta1, kind: StoreCluster, metadata: {name: c%d}, spec: {%s}}"
-                    .formatted(i, FakeMembers.SPEC))
+        names
+            .map(name ->
+                "{apiVersion: kvorum.io/v1beta1, kind: StoreCluster, metadata: {name: %s}, spec: {%s}}"
+                    .formatted(name, spec))
             .collect(Collectors.joining("\n---\n", "---\n", "\n")));
-    awaitHealthy(kubernetes, to);
   }
 
   private static void awaitHealthy(Kubernetes kubernetes, int count) {
     Await.until(
         count + " clusters are healthy",
         BOUND,
-        Duration.ofSeconds(5),
+        POLL_INTERVAL,
         () ->
             kubernetes
                     .custom("storeclusters")
@@ -219,10 +267,10 @@ final class OperatorLoadIT {
     return ProcessHandle.of(pid).orElseThrow().info().totalCpuDuration().orElseThrow();
   }
 
-  /// No other Pod calls the API server. Claims are read only because these Pods have no node.
+  /// No other Pod calls the API server.
   private static long requests(LocalKubernetes kubernetes) throws IOException {
     try (Stream<String> lines = Files.lines(kubernetes.auditLog())) {
-      return lines.filter(line -> !line.contains("/persistentvolumeclaims/")).count();
+      return lines.count();
     }
   }
 
