@@ -6,6 +6,7 @@ import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.cluster.status.Stall;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.model.DesiredState;
+import io.kvorum.operator.model.ListedMember;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
@@ -37,6 +38,19 @@ final class AbsenceRules {
       case Step.UpdateStandby _ -> s.standby().cutOvers().isEmpty();
       default -> step.deletedCopy().isPresent();
     };
+  }
+
+  /// Whether a confirmation must read the Secrets again. An old copy can make a member seem silent,
+  /// or a Pod seem to have its certificate. Neither matters for a removal while all members answer.
+  static boolean mustConfirmSecrets(Situation s, Step step) {
+    boolean removes =
+        step instanceof Step.RemoveMember
+            || step instanceof Step.DeleteStoreMember
+            || step.deletedCopy().isPresent();
+    return !(removes
+        && s.origin().recovery() == null
+        && s.hasQuorum()
+        && s.listedMembers().stream().allMatch(ListedMember::healthy));
   }
 
   /// Whether the status is about to report the loss of the quorum or of the data.

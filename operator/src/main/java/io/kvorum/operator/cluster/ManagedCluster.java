@@ -156,7 +156,10 @@ final class ManagedCluster implements AutoCloseable {
     Decision decision = plan(view.observed());
     if (AbsenceRules.mustConfirm(
         settings.desired(), view.observed(), decision.step(), cluster.getStatus())) {
-      certificates.invalidate();
+      if (AbsenceRules.mustConfirmSecrets(
+          new Situation(settings.desired(), view.observed()), decision.step())) {
+        certificates.invalidate();
+      }
       view = caches.bypassed(() -> observe(cluster));
       decision = plan(view.observed());
     }
