@@ -113,7 +113,13 @@ public final class Main {
             System::nanoTime);
     KubernetesClient client = guard.client();
     var prerequisites = new StartupChecks(client, options);
-    prerequisites.check();
+    try {
+      prerequisites.check();
+    } catch (StartupChecks.Missing e) {
+      // The image's AOT cache has what a start without an API server has loaded.
+      warmUp.join();
+      throw e;
+    }
     boolean watchesNodes = prerequisites.mayWatchNodes();
     if (!watchesNodes) {
       LOG.info(
