@@ -121,10 +121,8 @@ public final class MemberCalls implements MemberStatusSource {
     if (listing != null) {
       noteSnapshots(replies.values(), listing.entries());
     }
-    var quotas = new HashMap<String, Long>();
-    pods.forEach((name, pod) -> quotas.put(name, MemberArguments.quotaBytes(pod)));
-    check = new MemberCheck(stores, settings.runsEtcd(), endpoints, quotas, answered, listing);
     String clusterId = clusterRecord.clusterId();
+    var watched = new ArrayList<MemberEndpoint>();
     if (listing != null && clusterId != null && !settings.runsEtcd()) {
       // A member that hears no peer cannot know that its clients would be served elsewhere.
       replies.forEach((name, reply) -> {
@@ -132,10 +130,17 @@ public final class MemberCalls implements MemberStatusSource {
         if (reply.leader().isEmpty()) {
           stores.confirmQuorum(endpoint, clusterId);
         } else if (!reply.learner() && replies.size() > 2) {
-          stores.watchLeader(endpoint);
+          watched.add(endpoint);
         }
       });
     }
+    watched.forEach(stores::watchLeader);
+    var quotas = new HashMap<String, Long>();
+    pods.forEach((name, pod) -> quotas.put(name, MemberArguments.quotaBytes(pod)));
+    // A Kvorum member finds out by itself that it cannot serve, and says so.
+    check =
+        new MemberCheck(
+            stores, endpoints, watched, quotas, answered, settings.runsEtcd() ? listing : null);
     return new Answers(statuses, endpoints, listed(settings, clusterRecord, list, storeMembers));
   }
 

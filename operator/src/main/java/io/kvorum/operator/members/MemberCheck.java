@@ -25,24 +25,27 @@ public final class MemberCheck {
   record Listing(MemberEndpoint from, List<MemberReply> entries) {}
 
   private final AdminClient stores;
-  private final boolean runsEtcd;
   private final Map<String, MemberEndpoint> endpoints;
+  private final List<MemberEndpoint> watched;
   private final Map<String, Long> quotaBytes;
   private final @Nullable Listing listing;
   private final Map<String, List<?>> expected;
   private final Map<String, StatusOutcome.Replied> latest = new ConcurrentHashMap<>();
 
   /// The maps are by the members' names.
+  ///
+  /// @param watched those whose [AdminClient#watchLeader] must be renewed after a lost connection
+  /// @param listing null if the members' statuses are enough
   MemberCheck(
       AdminClient stores,
-      boolean runsEtcd,
       Map<String, MemberEndpoint> endpoints,
+      List<MemberEndpoint> watched,
       Map<String, Long> quotaBytes,
       Map<String, StatusOutcome> statuses,
       @Nullable Listing listing) {
     this.stores = stores;
-    this.runsEtcd = runsEtcd;
     this.endpoints = endpoints;
+    this.watched = watched;
     this.quotaBytes = quotaBytes;
     this.listing = listing;
     this.expected = essentials(statuses);
@@ -57,7 +60,11 @@ public final class MemberCheck {
         latest.put(name, replied);
       }
     });
-    return !essentials(statuses).equals(expected) || (listing != null && !stillServes(listing));
+    if (!essentials(statuses).equals(expected) || (listing != null && !stillServes(listing))) {
+      return true;
+    }
+    watched.forEach(stores::watchLeader);
+    return false;
   }
 
   /// The last reply of each member to this check. A recovery must know their revisions.
@@ -68,9 +75,7 @@ public final class MemberCheck {
   /// The list is linearizable, so it also proves the quorum.
   private boolean stillServes(Listing before) {
     try {
-      List<MemberReply> entries =
-          runsEtcd ? stores.members(before.from()) : stores.memberList(before.from());
-      return entries.equals(before.entries());
+      return stores.members(before.from()).equals(before.entries());
     } catch (StoreException _) {
       return false;
     }

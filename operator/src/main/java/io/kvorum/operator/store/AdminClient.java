@@ -345,11 +345,6 @@ public final class AdminClient implements AutoCloseable {
   /// the same member comes first to bring that state up to date.
   public List<MemberReply> members(MemberEndpoint endpoint) {
     read(endpoint);
-    return memberList(endpoint);
-  }
-
-  /// The same in one call, for a member that is known to serve it linearizably.
-  public List<MemberReply> memberList(MemberEndpoint endpoint) {
     var request = MemberListRequest.newBuilder().setLinearizable(true).build();
     return call(
         endpoint,

@@ -11,11 +11,11 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /// How much work a cluster causes, and how soon its loop reacts, under a simulated clock.
 final class PaceTest {
   private static final Duration TEN_MINUTES = Duration.ofMinutes(10);
+  private static final String ETCD = "engine: Etcd, version: v3.6.5, image: {repository: etcd}";
 
   @AutoClose private final PacedCluster cluster = new PacedCluster();
 
@@ -36,7 +36,7 @@ final class PaceTest {
   }
 
   @Test
-  void checkOfThreeMembers_makesFourCalls() {
+  void checkOfThreeMembers_makesThreeCalls() {
     cluster.form("");
     int passes = cluster.passes;
     cluster.members.calls.set(0);
@@ -44,15 +44,27 @@ final class PaceTest {
     cluster.runFor(Pace.POLL_INTERVAL);
 
     assertThat(cluster.passes).isEqualTo(passes);
-    assertThat(cluster.members.calls).hasValue(4);
+    assertThat(cluster.members.calls).hasValue(3);
   }
 
   @ParameterizedTest
-  @EnumSource
-  void fault_getsAPassWithinFiveSeconds(CheckedMembers.Fault fault) {
-    cluster.form("");
-    cluster.runFor(TEN_MINUTES.plusSeconds(11));
+  @CsvSource({
+    "Kvorum, SILENT",
+    "Kvorum, CUT_OFF",
+    "Kvorum, DEGRADED",
+    "Kvorum, CLOSED",
+    "Kvorum, ALARM",
+    "Kvorum, FULL_DISK",
+    "Kvorum, NEAR_QUOTA",
+    "Etcd, NO_QUORUM",
+    "Etcd, ADDED_BY_HAND"
+  })
+  void fault_getsAPassWithinFiveSeconds(String engine, CheckedMembers.Fault fault) {
+    cluster.form(engine.equals("Etcd") ? ETCD : "");
+    cluster.runFor(Duration.ofSeconds(71));
     cluster.forgetWork();
+    cluster.runFor(Duration.ofSeconds(10));
+    assertThat(cluster.passes).isZero();
 
     cluster.members.fault = fault;
     cluster.runFor(Duration.ofSeconds(5));
@@ -97,6 +109,20 @@ final class PaceTest {
     assertThat(Duration.between(failed, cluster.now)).isBetween(due, due.plusMillis(500));
     // The backoff begins again when the Pod's state changes.
     assertThat(cluster.passes).isLessThan(40);
+  }
+
+  @Test
+  void maintenanceWindow_opensOnTime() {
+    cluster.form("maintenanceWindows: [{start: '00:05', duration: 1h}]");
+    cluster.edit("podTemplate: {metadata: {labels: {team: a}}}");
+    cluster.runFor(Duration.ofMinutes(4));
+    cluster.forgetWork();
+
+    cluster.runUntil(() -> cluster.record().change() != null);
+
+    Instant opens = Instant.parse("2030-01-01T00:05:00Z");
+    assertThat(cluster.now).isBetween(opens, opens.plusMillis(500));
+    assertThat(cluster.passes).isLessThan(10);
   }
 
   @Test

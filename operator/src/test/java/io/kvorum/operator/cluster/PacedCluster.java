@@ -94,6 +94,11 @@ final class PacedCluster implements AutoCloseable {
     runUntil(() -> ConditionList.holds(status().conditions(), ConditionType.READY));
   }
 
+  void edit(String fields) {
+    api.patch(StoreCluster.class, "demo", "spec: {%s}".formatted(fields));
+    nextPass = now;
+  }
+
   void forgetWork() {
     passes = 0;
     checks = 0;
