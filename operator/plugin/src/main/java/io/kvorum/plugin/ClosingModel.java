@@ -1,7 +1,7 @@
 package io.kvorum.plugin;
 
 import io.kvorum.crds.ChangeType;
-import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.ChangeRecord;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.PodState;
@@ -45,7 +45,7 @@ final class ClosingModel {
   void perform(ObservedState cluster, Step step) {
     switch (step) {
       case Step.CreatePod create -> {
-        ClusterRecord.Change change = cluster.clusterRecord().change();
+        ChangeRecord change = cluster.clusterRecord().change();
         boolean isRestart =
             change != null
                 && change.type() == ChangeType.UPDATE_MEMBER

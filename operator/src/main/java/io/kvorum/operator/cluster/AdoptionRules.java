@@ -1,7 +1,7 @@
 package io.kvorum.operator.cluster;
 
-import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.StorageSpec;
+import io.kvorum.operator.model.Change;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Situation;
@@ -107,7 +107,7 @@ final class AdoptionRules {
     return earlier.volumes().isEmpty()
         ? new Step.UpdateClusterState(
             s.formed(null)
-                .begin(ChangeType.ADOPT_VOLUMES, volumes.getFirst(), s.observed().now(), reason),
+                .begin(new Change.Adopt(volumes.getFirst()), s.observed().now(), reason),
             "starting the cluster from its existing volumes")
         : new Step.AdoptMembers(reason);
   }

@@ -1,10 +1,9 @@
 package io.kvorum.operator.cluster;
 
-import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.Finding;
 import io.kvorum.operator.members.RecordRules;
 import io.kvorum.operator.members.RepairRules;
-import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.Change;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
@@ -50,8 +49,7 @@ final class BootstrapRules {
     if (!s.observed().rejected().acceptsPod()) {
       return s.awaitAcceptedPod();
     }
-    Optional<ClusterRecord.Change> begun =
-        s.change().filter(o -> o.type() == ChangeType.BOOTSTRAP_CLUSTER);
+    Optional<Change.Bootstrap> begun = s.change(Change.Bootstrap.class);
     if (begun.isEmpty()) {
       int serial = s.nextSerial();
       String name = s.naming().member(serial);
@@ -60,13 +58,10 @@ final class BootstrapRules {
               .allocate(serial)
               .withSource(SourceRecord.of("", SourceRecord.Verdict.EMPTY, "", s.observed().now()))
               .begin(
-                  ChangeType.BOOTSTRAP_CLUSTER,
-                  name,
-                  s.observed().now(),
-                  "the cluster does not exist yet"),
+                  new Change.Bootstrap(name), s.observed().now(), "the cluster does not exist yet"),
           "BootstrapCluster begins with " + name);
     }
-    String name = begun.get().target();
+    String name = begun.get().member();
     return new Step.CreateStoreMember(
         name,
         s.naming().serial(name).orElseThrow(),

@@ -4,9 +4,11 @@ import io.kvorum.operator.certificates.TlsRotationRules;
 import io.kvorum.operator.members.CorruptionRules;
 import io.kvorum.operator.members.LastBackupRules;
 import io.kvorum.operator.members.MembershipRules;
+import io.kvorum.operator.members.MoveRules;
 import io.kvorum.operator.members.OtherDataRules;
 import io.kvorum.operator.members.RecordRules;
 import io.kvorum.operator.members.RepairRules;
+import io.kvorum.operator.members.ReplacementRules;
 import io.kvorum.operator.members.RolloutRules;
 import io.kvorum.operator.members.SpaceRules;
 import io.kvorum.operator.members.SuspensionRules;
@@ -55,8 +57,9 @@ import java.util.stream.Stream;
 ///   a successor.
 /// - `CorruptionRules` comes before members are added, because they could copy the wrong data and
 ///   outvote the sound members.
-/// - `pauseMove` comes before the removals, which would take a move's successor for surplus.
-///   `removeSurplus` comes before `replaceFailed`, so that a failed surplus voter just leaves.
+/// - `giveWay` comes before `removePredecessor`, which trusts the recorded move.
+/// - `removeSurplus` comes before `replaceFailed`, so that a failed surplus voter just leaves.
+/// - `MoveRules.begin` comes before `promoteLearner`, which removes a learner that nothing needs.
 /// - `awaitHealthyVoters` separates the rules that mend the cluster from those that may disturb
 ///   only a healthy one.
 public final class Planner {
@@ -109,6 +112,7 @@ public final class Planner {
           repair(SupportRules::next),
           repair(ComparisonRules::begin),
           repair(RecordRules::remember),
+          repair(MoveRules::completePlan),
           repair(OtherDataRules::mark),
           repair(RecordRules::rememberLastSeen),
           repair(TlsRotationRules::next),
@@ -135,10 +139,11 @@ public final class Planner {
           change(CorruptionRules::next),
           change(SpaceRules::next),
           change(OperationRules::moveLeader),
-          change(MembershipRules::pauseMove),
+          change(MoveRules::giveWay),
+          change(MoveRules::removePredecessor),
           change(MembershipRules::removeSurplus),
-          change(MembershipRules::replaceFailed),
-          change(MembershipRules::giveUpMove),
+          change(ReplacementRules::replaceFailed),
+          change(MoveRules::begin),
           change(RolloutRules::rollOutBeforeGrowth),
           change(MembershipRules::promoteLearner),
           change(MembershipRules::awaitHealthyVoters),

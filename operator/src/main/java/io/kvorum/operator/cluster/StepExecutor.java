@@ -8,7 +8,6 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.Resource;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
-import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.node.proto.standby.StandbyGrpc;
@@ -19,6 +18,7 @@ import io.kvorum.operator.kubernetes.RecentWrites;
 import io.kvorum.operator.kubernetes.StoreStates;
 import io.kvorum.operator.members.MemberMapper;
 import io.kvorum.operator.members.PodDryRun;
+import io.kvorum.operator.model.Change;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.MemberHealth;
@@ -277,7 +277,7 @@ public final class StepExecutor {
     DataOrigin.ImportStage stage = situation.importStage();
     if (used.hasAdminPort() && stage != DataOrigin.ImportStage.STANDBY) {
       awaitedAccounts
-          .apply(situation.changeIs(ChangeType.UPDATE_MEMBER, step.member()))
+          .apply(situation.runs(new Change.Restart(step.member())))
           .ifPresent(id -> pod.getMetadata().getAnnotations().put(Labels.AWAITED_ACCOUNTS, id));
     }
     return used.importFrom() != null || stage == DataOrigin.ImportStage.STANDBY

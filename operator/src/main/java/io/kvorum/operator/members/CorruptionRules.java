@@ -1,6 +1,7 @@
 package io.kvorum.operator.members;
 
 import io.kvorum.crds.Reason;
+import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.ListedMember;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.MemberHealth.Hash;
@@ -37,7 +38,17 @@ public final class CorruptionRules {
     }
     return wrong
         .filter(listed -> mayRemove(s, listed))
-        .map(listed -> MembershipRules.remove(s, listed, DIFFERS, DIFFERS));
+        .map(listed -> MembershipRules.remove(s, listed, replacement(s, listed), DIFFERS));
+  }
+
+  private static Optional<ClusterRecord.Replacement> replacement(Situation s, ListedMember voter) {
+    return Optional.of(
+        new ClusterRecord.Replacement(
+            voter.name(),
+            s.observed().now(),
+            DIFFERS,
+            ClusterRecord.Replacement.Cause.FAILURE,
+            List.of()));
   }
 
   /// Whether an alarm casts doubt on all members, even learners. A single voter is never compared.
@@ -65,7 +76,7 @@ public final class CorruptionRules {
   /// Whether a voter that is due for replacement cannot be compared: its data is lost or damaged,
   /// or it crash-loops. The last may have a sound copy, so it counts only if the owner asks.
   private static boolean isBroken(Situation s, ListedMember voter) {
-    return MembershipRules.due(s, voter)
+    return ReplacementRules.due(s, voter)
         && (s.diagnose(voter).dataIsLost()
             || s.diagnose(voter).reason() == Reason.DAMAGED
             || (s.isToBeReplaced(voter)
@@ -74,7 +85,7 @@ public final class CorruptionRules {
 
   /// What keeps the operator from ending the alarm, and what the owner can do.
   public static Optional<String> obstacle(Situation s) {
-    boolean hasFailedVoter = s.ownVoters().stream().anyMatch(each -> MembershipRules.due(s, each));
+    boolean hasFailedVoter = s.ownVoters().stream().anyMatch(each -> ReplacementRules.due(s, each));
     if (!(hasFailedVoter ? healthyAreHashed(s) : allAreHashed(s))) {
       return Optional.empty();
     }

@@ -1,8 +1,8 @@
 package io.kvorum.operator.members;
 
-import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.MemberPhase;
 import io.kvorum.operator.model.Canary;
+import io.kvorum.operator.model.Change;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.ListedMember;
@@ -126,7 +126,7 @@ public final class RepairRules {
     }
     Optional<Step> unrestrict = unrestrict(s, member, pod);
     if (unrestrict.isPresent()
-        && (member.record().phase().votes() || s.ownVoters().size() < s.wanted())) {
+        && (member.record().phase().votes() || s.lacksVoter())) {
       return unrestrict;
     }
     boolean down = !member.answers() && !pod.ready();
@@ -212,9 +212,8 @@ public final class RepairRules {
   /// Whether the member has no leader although no voter is down or restarting.
   private static boolean isCutOffByItsPod(Situation s, ObservedMember member) {
     boolean anotherRestarts =
-        s.change()
-            .filter(o -> o.type() == ChangeType.UPDATE_MEMBER)
-            .map(o -> s.member(o.target()))
+        s.change(Change.Restart.class)
+            .map(restart -> s.member(restart.member()))
             .filter(other -> !s.canary().worksWithNewSettings(other))
             .isPresent();
     return member.isCutOff()
@@ -271,9 +270,8 @@ public final class RepairRules {
 
   private static String predecessor(Situation s, ObservedMember joining) {
     return s.replacement()
-        .filter(_ -> s.changeIs(ChangeType.REPLACE_MEMBER, joining.name()) && s.move().isEmpty())
+        .filter(_ -> s.isSuccessor(joining.name()))
         .map(ClusterRecord.Replacement::member)
-        .or(() -> s.leaving().map(ListedMember::name))
         .orElse("");
   }
 

@@ -1,7 +1,7 @@
 package io.kvorum.operator.members;
 
-import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.RemovalCause;
+import io.kvorum.operator.model.Change;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.ListedMember;
 import io.kvorum.operator.model.MaintenanceWindow;
@@ -35,11 +35,11 @@ public final class RolloutRules {
             || s.observed().rejected().steps().keySet().stream()
                 .anyMatch(
                     step -> step instanceof Step.CreateVolume || step instanceof Step.CreatePod);
-    boolean underWay = s.change().filter(o -> o.type() == ChangeType.UPDATE_MEMBER).isPresent();
+    boolean underWay = s.change(Change.Restart.class).isPresent();
     boolean safe =
         s.voters().size() > 2
             && s.healthyVoters() == s.voters().size()
-            && s.leaving().isEmpty()
+            && s.move().isEmpty()
             && learners.stream().noneMatch(ListedMember::healthy);
     if (!safe || !(noRoom || underWay)) {
       return Optional.empty();
@@ -64,7 +64,7 @@ public final class RolloutRules {
 
   public static Optional<Step> rollOut(Situation s) {
     List<ListedMember> behind = behind(s).stream().filter(listed -> !mustMove(s, listed)).toList();
-    boolean restartsOne = s.change().filter(o -> o.type() == ChangeType.UPDATE_MEMBER).isPresent();
+    boolean restartsOne = s.change(Change.Restart.class).isPresent();
     if (behind.isEmpty() || waitsForOther(s, restartsOne)) {
       return restartsOne ? settled(s) : awaitMove(s);
     }
@@ -72,7 +72,7 @@ public final class RolloutRules {
     boolean mayBegin = SpaceRules.awaitsRaisedQuota(s) || s.mayRollOut();
     // A repair begins at any time, but its member may have recovered since.
     boolean mayContinue =
-        s.changeIs(ChangeType.UPDATE_MEMBER, next.name())
+        s.runs(new Change.Restart(next.name()))
             && (!next.healthy()
                 || MaintenanceWindow.isOpen(
                     s.desired().maintenanceWindows(), s.change().orElseThrow().startedAt()));
@@ -164,7 +164,7 @@ public final class RolloutRules {
         .min(
             Comparator.comparing(ListedMember::healthy)
                 .thenComparing(s::canServe)
-                .thenComparing(listed -> !s.changeIs(ChangeType.UPDATE_MEMBER, listed.name()))
+                .thenComparing(listed -> !s.runs(new Change.Restart(listed.name())))
                 .thenComparing(ListedMember::degraded)
                 .thenComparing(s::leads)
                 .thenComparing(Comparator.comparingInt(Situation::serial).reversed()))
@@ -190,7 +190,7 @@ public final class RolloutRules {
     boolean canHandOver = s.leads(listed) && s.voters().size() > 1;
     Step step =
         canHandOver ? MembershipRules.moveLeader(s, listed, reason) : change(s, listed, reason);
-    return s.within(ChangeType.UPDATE_MEMBER, listed.name(), reason, step);
+    return s.within(new Change.Restart(listed.name()), reason, step);
   }
 
   private static boolean canRestart(Situation s, ListedMember listed) {

@@ -1,6 +1,6 @@
 package io.kvorum.operator.members;
 
-import io.kvorum.crds.ChangeType;
+import io.kvorum.operator.model.Change;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.ObservedMember;
@@ -80,8 +80,8 @@ public final class SuspensionRules {
             .filter(voter ->
                 voter.healthy()
                     && !s.desired().suspendedMembers().contains(voter.name())
-                    && !s.changeIs(ChangeType.UPDATE_MEMBER, voter.name())
-                    && !s.changeIs(ChangeType.REMOVE_MEMBER, voter.name()))
+                    && !s.runs(new Change.Restart(voter.name()))
+                    && !s.isBeingRemoved(voter.name()))
             .count();
     return s.listKnown() && others >= Situation.quorum(s.voters().size())
         ? Optional.empty()

@@ -1,6 +1,5 @@
 package io.kvorum.operator.model;
 
-import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.MemberPhase;
 import io.kvorum.crds.TlsSpec;
 import java.time.Duration;
@@ -99,7 +98,7 @@ public record Canary(Situation s) {
 
   /// Whether the member is a canary. The target of a rolling restart is one too.
   public boolean includes(String name) {
-    return recorded().contains(name) || s.changeIs(ChangeType.UPDATE_MEMBER, name);
+    return recorded().contains(name) || s.runs(new Change.Restart(name));
   }
 
   private List<String> recorded() {
@@ -141,7 +140,7 @@ public record Canary(Situation s) {
     List<ObservedMember> voters = s.spread().voters();
     if (!member.record().phase().votes()) {
       return voters.size() >= s.desired().replicas()
-          || (voters.size() % 2 == 1 && !s.changeIs(ChangeType.REPLACE_MEMBER, member.name()));
+          || (voters.size() % 2 == 1 && !s.isSuccessor(member.name()));
     }
     long others = voters.stream().filter(each -> !each.equals(member) && each.seesLeader()).count();
     return members().stream().noneMatch(each -> includes(each.name()))

@@ -1,7 +1,6 @@
 package io.kvorum.operator.model;
 
 import io.kvorum.crds.ApiName;
-import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.TlsSpec;
 import java.time.Instant;
 import java.util.List;
@@ -20,7 +19,7 @@ public record ClusterRecord(
     boolean bootstrapped,
     @Nullable String clusterId,
     int lastSerial,
-    @Nullable Change change,
+    @Nullable ChangeRecord change,
     @Nullable Replacement lastReplacement,
     @Nullable Instant lastFailedMove,
     long lastChangeId,
@@ -36,24 +35,6 @@ public record ClusterRecord(
   public ClusterRecord {
     Objects.requireNonNull(origin, "origin");
     Objects.requireNonNull(lastSeen, "lastSeen");
-  }
-
-  /// The change in progress. It is saved with optimistic locking before the change is made, so only
-  /// one of two operators can make it.
-  ///
-  /// @param replaces the replacement that it carries out. That ends with the change, unless its
-  ///   member has left by then.
-  public record Change(
-      long id,
-      ChangeType type,
-      String target,
-      Instant startedAt,
-      String reason,
-      @Nullable Replacement replaces) {
-    /// Whether it adds a successor, or removes the member that has one.
-    public boolean servesReplacement() {
-      return type == ChangeType.REPLACE_MEMBER || replaces != null;
-    }
   }
 
   /// The replacement of a member. It becomes the `lastReplacement` when that member has left, for
@@ -144,14 +125,9 @@ public record ClusterRecord(
         accounts);
   }
 
-  public ClusterRecord begin(ChangeType type, String target, Instant now, String reason) {
-    return begin(type, target, now, reason, null);
-  }
-
-  public ClusterRecord begin(
-      ChangeType type, String target, Instant now, String reason, @Nullable Replacement replaces) {
+  public ClusterRecord begin(Change plan, Instant now, String reason) {
     long id = lastChangeId + 1;
-    var begun = new Change(id, type, target, now, reason, replaces);
+    var begun = new ChangeRecord(id, now, reason, plan);
     return new ClusterRecord(
         bootstrapped,
         clusterId,

@@ -8,6 +8,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Says whether and when a member that cannot do its work is replaced. The planner and the status
 /// both use it, so they cannot differ.
@@ -96,7 +97,8 @@ public record Remediation(Situation s, ObservedMember member, MemberDiagnosis di
   /// Whether a member is to be added, restarted or moved. All of that needs healthy voters.
   private boolean holdsUpEdit() {
     boolean mayRestart = s.mayRollOut() && s.observed().rejected().acceptsPod();
-    return s.ownVoters().size() < s.wanted()
+    return s.ownVoters().size() < s.size()
+        || s.ownVoters().stream().anyMatch(this::mustLeave)
         || s.spread().voters().stream()
             .filter(ObservedMember::seesLeader)
             .anyMatch(other ->
@@ -104,6 +106,11 @@ public record Remediation(Situation s, ObservedMember member, MemberDiagnosis di
                     || (mayRestart
                         && other.pod() instanceof PodState.Present pod
                         && s.isOutdated(other, pod)));
+  }
+
+  private boolean mustLeave(ListedMember voter) {
+    return Stream.of(Motive.values())
+        .anyMatch(motive -> motive.isUrgent() && motive.appliesTo(s, voter));
   }
 
   /// Whether the member is down only because its Pod has no place: its node is cordoned, deleted,
@@ -174,11 +181,9 @@ public record Remediation(Situation s, ObservedMember member, MemberDiagnosis di
   public boolean isHelpedByOperator() {
     return member.record().phase().votes()
         ? mayBeReplaced() && s.hasProvenSettings(member)
-        : s.move().filter(Move::optional).isPresent()
+        : s.move().filter(move -> move.motive().isOptional()).isPresent()
             || Move.predecessor(s, member).filter(this::mayReturn).isPresent()
-            || (s.listKnown()
-                && s.ownVoters().size() >= s.wanted()
-                && !s.isCheckingPlacement(member));
+            || (s.listKnown() && !s.lacksVoter() && !s.isCheckingPlacement(member));
   }
 
   private boolean mayReturn(ObservedMember predecessor) {
@@ -219,7 +224,8 @@ public record Remediation(Situation s, ObservedMember member, MemberDiagnosis di
       return "";
     }
     return s.move()
-        .map(move -> "; it is to replace %s because %s".formatted(move.voter().name(), move.why()))
+        .map(Move::old)
+        .map(old -> "; it is to replace %s because %s".formatted(old.member(), old.reason()))
         .orElse("");
   }
 

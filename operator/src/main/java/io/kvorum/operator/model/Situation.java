@@ -1,6 +1,5 @@
 package io.kvorum.operator.model;
 
-import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.OperationType;
 import io.kvorum.crds.Reason;
 import java.time.Duration;
@@ -30,9 +29,6 @@ public final class Situation {
   private final List<ListedMember> voters;
   private final ReadResult<List<MemberListEntry>> membership;
   private final boolean listKnown;
-
-  /// Computed on first use, because it looks at every node.
-  private @Nullable List<Move> moves;
 
   public Situation(DesiredState desired, ObservedState observed) {
     this.desired = desired;
@@ -156,6 +152,10 @@ public final class Situation {
   /// The voters that have a StoreMember. These are the ones that `spec.replicas` counts.
   public List<ListedMember> ownVoters() {
     return voters().stream().filter(listed -> listed.member() != null).toList();
+  }
+
+  public Optional<ListedMember> voter(String name) {
+    return ownVoters().stream().filter(listed -> listed.name().equals(name)).findFirst();
   }
 
   public List<ListedMember> learners() {
@@ -426,10 +426,7 @@ public final class Situation {
     PodState.Placement at = member.pod() instanceof PodState.Present pod ? pod.placement() : null;
     NodeView node = observed.nodes().get(member.node());
     boolean isExcluded = node != null ? !node.fits() : at != null && at.narrowed();
-    boolean mayGrow =
-        at != null
-            ? at.enlarged()
-            : change().filter(ClusterRecord.Change::servesReplacement).isPresent();
+    boolean mayGrow = at != null ? at.enlarged() : joining().filter(this::isSuccessor).isPresent();
     // On the only node, a successor would need more room than the restarted member.
     return isExcluded || (needsEveryVoter() && mayGrow && observed.nodes().size() != 1);
   }
@@ -506,34 +503,9 @@ public final class Situation {
     return quorum(size()) == size();
   }
 
-  /// The number of members wanted now, including an extra one during a replacement.
-  public int wanted() {
-    return size() + (leaving().isPresent() ? 1 : 0);
-  }
-
-  /// The voter that must be replaced, if any. One whose volume is being deleted comes before one
-  /// that a StoreOperation names.
-  private Optional<ListedMember> mustLeave() {
-    return ownVoters().stream()
-        .filter(listed ->
-            listed.healthy()
-                && listed.member() != null
-                && DataSafety.losesVolumeWithPod(listed.member()))
-        .findFirst()
-        .or(() -> requested(OperationType.REPLACE_MEMBER));
-  }
-
-  /// The voter that leaves once a successor has joined, if any.
-  public Optional<ListedMember> leaving() {
-    return mustLeave().or(() -> move().map(Move::voter));
-  }
-
-  /// The move of a healthy voter, if one is due and no other voter must leave.
-  public Optional<Move> move() {
-    if (moves == null) {
-      moves = mustLeave().isPresent() ? List.of() : Move.of(this).stream().toList();
-    }
-    return moves.stream().findFirst();
+  /// Whether another voter is to join: the cluster is too small, or a move awaits its successor.
+  public boolean lacksVoter() {
+    return ownVoters().size() < size() || (move().isPresent() && !successorVotes());
   }
 
   /// Whether an edit may restart or move healthy members now: a maintenance window is open, or a
@@ -584,12 +556,42 @@ public final class Situation {
     return requested(OperationType.REPLACE_MEMBER).filter(listed::equals).isPresent();
   }
 
-  public Optional<ClusterRecord.Change> change() {
+  public Optional<ChangeRecord> change() {
     return Optional.ofNullable(clusterRecord().change());
   }
 
-  public boolean changeIs(ChangeType kind, String target) {
-    return change().filter(o -> o.type() == kind && o.target().equals(target)).isPresent();
+  /// The running change, if it is of this kind.
+  public <T extends Change> Optional<T> change(Class<T> kind) {
+    return change().map(ChangeRecord::plan).filter(kind::isInstance).map(kind::cast);
+  }
+
+  public boolean runs(Change plan) {
+    return change(Change.class).filter(plan::equals).isPresent();
+  }
+
+  /// The running move, until its old voter has left.
+  public Optional<Move> move() {
+    return change(Move.class).filter(move -> voter(move.old().member()).isPresent());
+  }
+
+  /// The member that the running change adds.
+  public Optional<String> joining() {
+    return change(Change.class).filter(Change::addsMember).map(Change::member);
+  }
+
+  /// Whether the running change adds this member in the place of another.
+  public boolean isSuccessor(String name) {
+    return joining().filter(name::equals).isPresent() && change(Change.Grow.class).isEmpty();
+  }
+
+  public boolean successorVotes() {
+    return joining().filter(this::isSuccessor).flatMap(this::voter).isPresent();
+  }
+
+  /// Whether the running change has only this member's removal left to do.
+  public boolean isBeingRemoved(String name) {
+    return change(Change.Shrink.class).filter(shrink -> shrink.member().equals(name)).isPresent()
+        || (isBeingReplaced(name) && successorVotes());
   }
 
   /// Whether a change runs that began within this time of now. The clock may be set back.
@@ -601,7 +603,7 @@ public final class Situation {
 
   /// The replacement that the running change carries out.
   public Optional<ClusterRecord.Replacement> replacement() {
-    return change().map(ClusterRecord.Change::replaces);
+    return change(Change.class).flatMap(Change::replaces);
   }
 
   public Optional<ClusterRecord.Replacement> replacementOf(String name) {
@@ -631,7 +633,7 @@ public final class Situation {
         && member.record().memberId() == null
         && listingOf(member) == null
         && clusterRecord().clusterId() != null
-        && changeIs(ChangeType.REPLACE_MEMBER, member.name());
+        && isSuccessor(member.name());
   }
 
   /// Whether to add a second learner before the first gets its Pod, so that both start together. A
@@ -642,13 +644,13 @@ public final class Situation {
       return false;
     }
     ObservedMember first = learners().getFirst().member();
-    return wanted() > 2
+    return size() > 2
         && learners().getFirst().entry().name().isEmpty()
         && first != null
         && first.pod() instanceof PodState.Absent
         && DataSafety.hasData(first)
         && observed.rejected().steps().isEmpty()
-        && change().filter(o -> o.type() != ChangeType.REMOVE_MEMBER).isPresent()
+        && change(Change.Shrink.class).isEmpty()
         && operationIsYoungerThan(SECOND_LEARNER_LIMIT);
   }
 
@@ -663,14 +665,14 @@ public final class Situation {
   }
 
   /// Returns `step` if its change is running, and otherwise the step that begins the change.
-  public Step within(ChangeType kind, String target, String reason, Step step) {
-    return changeIs(kind, target) ? step : begin(kind, target, reason);
+  public Step within(Change plan, String reason, Step step) {
+    return runs(plan) ? step : begin(plan, reason);
   }
 
-  public Step begin(ChangeType kind, String target, String reason) {
+  public Step begin(Change plan, String reason) {
     return new Step.UpdateClusterState(
-        clusterRecord().begin(kind, target, observed.now(), reason),
-        kind.text() + " begins for " + target + ": " + reason);
+        clusterRecord().begin(plan, observed.now(), reason),
+        plan.type().text() + " begins for " + plan.member() + ": " + reason);
   }
 
   /// The record of a bootstrapped cluster. If the record was lost, it also skips the serials that

@@ -1,12 +1,13 @@
 package io.kvorum.operator.recovery;
 
-import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.OperationType;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.RestoredData;
-import io.kvorum.operator.members.MembershipRules;
 import io.kvorum.operator.members.RecordRules;
+import io.kvorum.operator.members.ReplacementRules;
+import io.kvorum.operator.model.Change;
+import io.kvorum.operator.model.ChangeRecord;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.ListedMember;
@@ -199,13 +200,13 @@ public final class RecoveryRules {
   private static boolean needsMember(Situation s) {
     return s.hasQuorum()
         && (s.voters().size() < s.size()
-            || s.ownVoters().stream().anyMatch(voter -> MembershipRules.due(s, voter)));
+            || s.ownVoters().stream().anyMatch(voter -> ReplacementRules.due(s, voter)));
   }
 
   /// Whether a replacement waits for the restore. One that was stuck before does not stop a Job
   /// that runs, or a cluster without room for a successor could never be restored.
   private static boolean delaysReplacement(Situation s) {
-    Instant start = s.change().map(ClusterRecord.Change::startedAt).orElse(Instant.EPOCH);
+    Instant start = s.change().map(ChangeRecord::startedAt).orElse(Instant.EPOCH);
     ClusterRecord.Replacement latest = s.clusterRecord().lastReplacement();
     boolean lacksSuccessor =
         s.hasQuorum()
@@ -214,7 +215,7 @@ public final class RecoveryRules {
             && latest.at().plus(BLOCKED_LIMIT).isAfter(start);
     return lacksSuccessor
         || s.ownVoters().stream()
-            .filter(voter -> MembershipRules.due(s, voter))
+            .filter(voter -> ReplacementRules.due(s, voter))
             .flatMap(voter -> Stream.ofNullable(voter.member()))
             .flatMap(member ->
                 Optional.ofNullable(member.record().outage())
@@ -249,7 +250,7 @@ public final class RecoveryRules {
       String reason) {
     int serial = s.nextSerial();
     String name = s.naming().member(serial);
-    ChangeType change = inPlace ? ChangeType.RESTORE_CLUSTER : ChangeType.RECOVER_QUORUM;
+    Change change = inPlace ? new Change.Restore(name) : new Change.Recover(name);
     var recovery =
         new RecoveryRecord(
             requestUid,
@@ -266,9 +267,9 @@ public final class RecoveryRules {
     return new Step.UpdateClusterState(
         s.clusterRecord()
             .allocate(serial)
-            .begin(change, name, s.observed().now(), reason)
+            .begin(change, s.observed().now(), reason)
             .recovering(recovery),
-        change.text() + " begins with the new member " + name + ": " + reason);
+        change.type().text() + " begins with the new member " + name + ": " + reason);
   }
 
   private static String leader(Situation s) {

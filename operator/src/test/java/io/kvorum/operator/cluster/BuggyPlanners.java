@@ -2,6 +2,7 @@ package io.kvorum.operator.cluster;
 
 import io.kvorum.crds.RemovalCause;
 import io.kvorum.operator.model.CertificateState;
+import io.kvorum.operator.model.ChangeRecord;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.DesiredState;
@@ -271,8 +272,8 @@ final class BuggyPlanners {
   }
 
   private static ClusterRecord.@Nullable Replacement replacement(ClusterRecord record) {
-    ClusterRecord.Change change = record.change();
-    return change == null ? null : change.replaces();
+    ChangeRecord change = record.change();
+    return change == null ? null : change.plan().replaces().orElse(null);
   }
 
   static Step ofWindows(DesiredState d, ObservedState o) {

@@ -13,6 +13,7 @@ import io.kvorum.operator.cluster.FakeKubernetes.Pod;
 import io.kvorum.operator.cluster.FakeKubernetes.Recorded;
 import io.kvorum.operator.cluster.FakeKubernetes.Volume;
 import io.kvorum.operator.model.BootstrapSource;
+import io.kvorum.operator.model.ChangeRecord;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.FailureDetector;
@@ -1085,7 +1086,7 @@ public final class ClusterSimulation {
   /// A rollout stops a healthy voter only if its next Pod can run, as far as the operator may see.
   /// `step` is from a fresh observation.
   void checkRestart(Step step) {
-    ClusterRecord.Change change = kubernetes.clusterRecord.change();
+    ChangeRecord change = kubernetes.clusterRecord.change();
     if (step instanceof Step.DeletePod
         && change != null
         && change.type() == ChangeType.UPDATE_MEMBER

@@ -195,7 +195,7 @@ final class NodePoolSimulationTest {
     sim.use(Scheme.HTTP, "larger", "");
     runUntil(() -> last instanceof Step.Promote);
     sim.tick(Duration.ofSeconds(30));
-    runUntil(() -> last.reason().startsWith("RemoveMember begins"));
+    runUntil(() -> last.reason().startsWith("recording why it leaves"));
 
     old.forEach(kubernetes.pods::remove);
     settle();

@@ -12,12 +12,17 @@ import io.kvorum.operator.members.LastBackupRules;
 import io.kvorum.operator.members.SpaceRules;
 import io.kvorum.operator.members.SuspensionRules;
 import io.kvorum.operator.model.CertificateState;
+import io.kvorum.operator.model.Change;
+import io.kvorum.operator.model.ChangeRecord;
 import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.ClusterRecord.Replacement.Cause;
 import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.MaintenanceWindow;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.MemberListEntry;
+import io.kvorum.operator.model.Motive;
+import io.kvorum.operator.model.Move;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.NodeView;
 import io.kvorum.operator.model.ObservedMember;
@@ -368,14 +373,9 @@ final class PlanScript {
         Integer.parseInt(cluster.getOrDefault("serial", "3")),
         change.length < 2
             ? null
-            : new ClusterRecord.Change(
-                1,
-                ChangeType.valueOf(change[0]),
-                change[1],
-                ago(change.length > 2 ? change[2] : "0m"),
-                "test",
-                replacement("replaces")),
-        replacement("replaced"),
+            : new ChangeRecord(
+                1, ago(change.length > 2 ? change[2] : "0m"), "test", plan(change[0], change[1])),
+        replacement("replaced", Cause.FAILURE),
         null,
         1,
         DataOrigin.NONE,
@@ -391,12 +391,34 @@ final class PlanScript {
         null);
   }
 
-  private ClusterRecord.@Nullable Replacement replacement(String key) {
+  /// A replacement with a `motive` is a move, and one that `replaces` nobody is a move of 0.1.0.
+  private Change plan(String type, String member) {
+    String motive = cluster.get("motive");
+    Cause ofMove = "DEGRADED".equals(motive) ? Cause.DEGRADATION : Cause.DISPLACEMENT;
+    ClusterRecord.Replacement old =
+        replacement("replaces", motive == null ? Cause.FAILURE : ofMove);
+    return switch (ChangeType.valueOf(type)) {
+      case BOOTSTRAP_CLUSTER -> new Change.Bootstrap(member);
+      case ADOPT_VOLUMES -> new Change.Adopt(member);
+      case RECOVER_QUORUM -> new Change.Recover(member);
+      case RESTORE_CLUSTER -> new Change.Restore(member);
+      case ADD_MEMBER -> new Change.Grow(member);
+      case REMOVE_MEMBER -> new Change.Shrink(member, Optional.ofNullable(old));
+      case UPDATE_MEMBER -> new Change.Restart(member);
+      case REPLACE_MEMBER ->
+          old == null
+              ? new Change.UnplannedMove(member)
+              : motive == null
+                  ? new Change.Replace(member, old)
+                  : new Move(member, old, Motive.valueOf(motive));
+    };
+  }
+
+  private ClusterRecord.@Nullable Replacement replacement(String key, Cause cause) {
     String[] parts = cluster.getOrDefault(key, "").split(":", -1);
     return parts.length < 2
         ? null
-        : new ClusterRecord.Replacement(
-            parts[0], ago(parts[1]), "test", ClusterRecord.Replacement.Cause.FAILURE, List.of());
+        : new ClusterRecord.Replacement(parts[0], ago(parts[1]), "test", cause, List.of());
   }
 
   private static Instant ago(String minutes) {

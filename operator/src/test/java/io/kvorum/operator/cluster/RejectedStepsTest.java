@@ -3,7 +3,7 @@ package io.kvorum.operator.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.crds.ChangeType;
+import io.kvorum.operator.model.Change;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.ObservedState.Rejection;
 import io.kvorum.operator.model.Step;
@@ -95,7 +95,7 @@ final class RejectedStepsTest {
     Function<Instant, Step> begin =
         now ->
             new Step.UpdateClusterState(
-                ClusterRecord.NONE.begin(ChangeType.ADD_MEMBER, "demo-2", now, "it grows"),
+                ClusterRecord.NONE.begin(new Change.Grow("demo-2"), now, "it grows"),
                 "it grows");
     rejections.record(begin.apply(Instant.EPOCH), new StepOutcome.Rejected("quota"), Instant.EPOCH);
     assertThat(rejections.at(Instant.EPOCH)).containsKey(begin.apply(Instant.MAX).identity());

@@ -3,7 +3,11 @@ package io.kvorum.operator.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.crds.OperationType;
+import io.kvorum.crds.StoreState;
+import io.kvorum.operator.kubernetes.StoreStates;
+import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Scheme;
@@ -33,7 +37,8 @@ final class RemovalSimulationTest {
     SCALE_DOWN,
     FAILURE,
     DEGRADATION,
-    REQUEST
+    REQUEST,
+    MOVE
   }
 
   private static final List<Consumer<Run>> INTERFERENCES =
@@ -109,6 +114,45 @@ final class RemovalSimulationTest {
     assertThat(run.world.kubernetes.volumes).doesNotContainKey(LEAVING);
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"FAILURE", "DEGRADATION", "REQUEST", "MOVE"})
+  void replacementThatTheFirstReleaseBegan_endsWithTheSameSuccessor(Story story) {
+    for (int writes = 0; ; writes++) {
+      var run = new Run(PlannerSimulationTest::sound);
+      run.world.keepsOnScaleDown = true;
+      run.begin(story);
+      run.until(() -> run.world.kubernetes.clusterRecord.change() != null);
+      run.write(writes);
+      if (run.world.kubernetes.clusterRecord.change() == null) {
+        break;
+      }
+
+      run.world.kubernetes.clusterRecord = asOfFirstRelease(run.world.kubernetes.clusterRecord);
+      run.settle();
+
+      assertThat(run.world.kubernetes.volumes)
+          .as("the volumes, with an upgrade after %d writes", writes)
+          .containsOnlyKeys("demo-1", "demo-2", "demo-4");
+    }
+  }
+
+  /// The record as 0.1.0 would have stored it. That has named a working voter only if it was
+  /// degraded, and has recorded a requested replacement as an addition.
+  private static ClusterRecord asOfFirstRelease(ClusterRecord clusterRecord) {
+    var state = new StoreState();
+    state.setSpec(StoreStates.spec("u", clusterRecord));
+    ObjectNode change = state.getSpec().data().withObjectProperty("change");
+    String motive = change.path("motive").asText();
+    change.remove(List.of("order", "motive"));
+    if (!motive.isEmpty() && !motive.equals("Degraded")) {
+      change.remove("replaces");
+    }
+    if (motive.equals("Requested")) {
+      change.put("type", "AddMember");
+    }
+    return Observer.clusterRecord(state, "u");
+  }
+
   /// Each attempt would leave a volume, and a learner has no write that the voters lack.
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
@@ -172,6 +216,7 @@ final class RemovalSimulationTest {
         case FAILURE -> volume().cutOff = true;
         case DEGRADATION -> volume().slow = true;
         case REQUEST -> world.ask(OperationType.REPLACE_MEMBER, LEAVING);
+        case MOVE -> volume().failsProbes = true;
       }
     }
 

@@ -12,7 +12,7 @@ import io.kvorum.operator.cluster.status.Stall;
 import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.cluster.status.StepResult;
 import io.kvorum.operator.kubernetes.ConditionList;
-import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.ChangeRecord;
 import io.kvorum.operator.model.Decision;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.Move;
@@ -190,7 +190,7 @@ final class StatusChecker {
   /// time that its successor waits for the autoscaler does not count. Nor do the minutes that it
   /// may wait for a node of its own, because the operator cannot know that there is no autoscaler.
   private void verifyPromises(Step step) {
-    ClusterRecord.Change change = world.kubernetes.clusterRecord.change();
+    ChangeRecord change = world.kubernetes.clusterRecord.change();
     boolean mayInsist =
         change != null
             && change.startedAt().plus(Move.NEW_NODE_LIMIT).isAfter(world.now.plus(world.skew));

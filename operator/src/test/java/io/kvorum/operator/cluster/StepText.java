@@ -1,5 +1,6 @@
 package io.kvorum.operator.cluster;
 
+import io.kvorum.operator.model.ChangeRecord;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.Spread;
 import io.kvorum.operator.model.Step;
@@ -65,7 +66,7 @@ final class StepText {
   }
 
   private static String clusterRecord(ClusterRecord clusterRecord) {
-    ClusterRecord.Change change = clusterRecord.change();
+    ChangeRecord change = clusterRecord.change();
     return change == null ? "no change" : change.type().text() + " " + change.target();
   }
 }

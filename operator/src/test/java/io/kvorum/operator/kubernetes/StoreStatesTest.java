@@ -9,7 +9,6 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.BackupType;
 import io.kvorum.crds.BackupVerification;
-import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.RestoredData;
@@ -21,9 +20,13 @@ import io.kvorum.operator.Demo;
 import io.kvorum.operator.backup.ArchiveCoverage;
 import io.kvorum.operator.backup.ScheduleState;
 import io.kvorum.operator.model.AccountsRecord;
+import io.kvorum.operator.model.Change;
+import io.kvorum.operator.model.ChangeRecord;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.ClusterRecord.Replacement.Cause;
 import io.kvorum.operator.model.DataOrigin;
+import io.kvorum.operator.model.Motive;
+import io.kvorum.operator.model.Move;
 import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.model.RestoreRecord;
 import io.kvorum.operator.model.SourceRecord;
@@ -35,6 +38,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /// Later operators must read what this one stores. If a rename changes a golden file here, keep the
@@ -67,14 +71,15 @@ final class StoreStatesTest {
             true,
             "c1",
             4,
-            new ClusterRecord.Change(
+            new ChangeRecord(
                 5,
-                ChangeType.REPLACE_MEMBER,
-                "demo-4",
                 TIME,
                 "it is down",
-                new ClusterRecord.Replacement(
-                    "demo-3", TIME, "it is down", Cause.DISPLACEMENT, List.of("node-2"))),
+                new Move(
+                    "demo-4",
+                    new ClusterRecord.Replacement(
+                        "demo-3", TIME, "it is down", Cause.DISPLACEMENT, List.of("node-2")),
+                    Motive.CLOSED_NODE)),
             new ClusterRecord.Replacement(
                 "demo-2", TIME, "it is down", Cause.DEGRADATION, List.of()),
             null,
@@ -103,6 +108,46 @@ final class StoreStatesTest {
             ClusterSettings.of(Demo.stating("auth: {}"), PodPolicy.DEFAULT).access().firstRecord(),
             new AccountsRecord(
                 "hash", "id", new AccountsRecord.RestoredUsers("c1", TIME, List.of("user")))));
+  }
+
+  @Test
+  void everyChange_isReadAsItWasStored() {
+    var old = new ClusterRecord.Replacement("demo-1", TIME, "why", Cause.DEGRADATION, List.of());
+    List<Change> plans =
+        List.of(
+            new Change.Bootstrap("demo-4"),
+            new Change.Adopt("demo-4"),
+            new Change.Recover("demo-4"),
+            new Change.Restore("demo-4"),
+            new Change.Grow("demo-4"),
+            new Change.Shrink("demo-1", Optional.of(old)),
+            new Change.Restart("demo-4"),
+            new Change.Replace("demo-4", old),
+            new Move("demo-4", old, Motive.DEGRADED),
+            new Change.UnplannedMove("demo-4"));
+    assertThat(plans).hasSameSizeAs(Change.class.getPermittedSubclasses());
+
+    for (Change plan : plans) {
+      ClusterRecord begun = ClusterRecord.NONE.begin(plan, TIME, "why");
+      var state = new StoreState();
+      state.setSpec(StoreStates.spec("u", begun));
+      assertThat(StoreStates.read(state, "u", ClusterRecord.class)).contains(begun);
+    }
+  }
+
+  @Test
+  void motivesOfAMove() {
+    assertThat(StoreStates.spec("u", Map.of("all", Motive.values())).data().path("all"))
+        .map(JsonNode::asText)
+        .contains(
+            "VolumeDeleted",
+            "Requested",
+            "OutdatedVolume",
+            "Degraded",
+            "Unready",
+            "Misplaced",
+            "ClosedNode",
+            "Crowded");
   }
 
   @Test

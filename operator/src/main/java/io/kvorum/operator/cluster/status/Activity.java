@@ -1,7 +1,7 @@
 package io.kvorum.operator.cluster.status;
 
 import io.kvorum.operator.members.RolloutRules;
-import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.ChangeRecord;
 import io.kvorum.operator.model.ListedMember;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
@@ -33,7 +33,7 @@ final class Activity {
 
   /// What the operator is doing or waiting for.
   String text() {
-    ClusterRecord.Change change = cluster.clusterRecord().change();
+    ChangeRecord change = cluster.clusterRecord().change();
     if (change == null) {
       return join(Stream.concat(Stream.of(withoutChange()), details()));
     }
@@ -41,7 +41,7 @@ final class Activity {
   }
 
   /// The same for a reader who is shown the change itself too.
-  String stage(ClusterRecord.Change change) {
+  String stage(ChangeRecord change) {
     return progress(change).orElseGet(() -> goal(change));
   }
 
@@ -55,7 +55,7 @@ final class Activity {
         : creation();
   }
 
-  private String goal(ClusterRecord.Change change) {
+  private String goal(ChangeRecord change) {
     return switch (change.type()) {
       case BOOTSTRAP_CLUSTER -> creation();
       case ADOPT_VOLUMES -> "starting the cluster from its existing volumes";
@@ -65,7 +65,7 @@ final class Activity {
       case REMOVE_MEMBER ->
           "removing member %s%s"
               .formatted(
-                  change.target(), change.replaces() == null ? "" : ", which is being replaced");
+                  change.target(), change.plan().replaces().isEmpty() ? "" : ", which is being replaced");
       case UPDATE_MEMBER -> "restarting the members for the new settings";
     };
   }
@@ -76,32 +76,23 @@ final class Activity {
         : "creating the cluster";
   }
 
-  /// Empty if the new member takes the place of no other. A healthy member is recorded as replaced
-  /// only when it is removed.
-  private Optional<String> replacement(ClusterRecord.Change change) {
-    ClusterRecord.Replacement recorded = change.replaces();
-    if (recorded != null) {
-      return Optional.of(
-          "replacing %s with %s because %s"
-              .formatted(recorded.member(), change.target(), recorded.reason()));
-    }
-    return s.leaving()
-        .filter(_ -> s.ownVoters().size() >= s.size())
+  /// Empty if the new member takes the place of no other.
+  private static Optional<String> replacement(ChangeRecord change) {
+    return change
+        .plan()
+        .replaces()
         .map(old ->
-            "replacing %s with %s%s"
-                .formatted(
-                    old.name(),
-                    change.target(),
-                    s.move().map(move -> " because " + move.why()).orElse("")));
+            "replacing %s with %s because %s"
+                .formatted(old.member(), change.target(), old.reason()));
   }
 
-  private Optional<String> progress(ClusterRecord.Change change) {
+  private Optional<String> progress(ChangeRecord change) {
     Stream<String> wait = rests() ? Stream.of(cluster.result().step().reason()) : Stream.empty();
     return Optional.of(join(Stream.of(count(change).stream(), wait, details()).flatMap(all -> all)))
         .filter(text -> !text.isEmpty());
   }
 
-  private Optional<String> count(ClusterRecord.Change change) {
+  private Optional<String> count(ChangeRecord change) {
     int voters = s.ownVoters().size();
     if (voters == 0) {
       return Optional.empty();

@@ -10,7 +10,7 @@ import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.certificates.TlsRotationRules;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.members.RolloutRules;
-import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.ChangeRecord;
 import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.MixedStores;
 import io.kvorum.operator.model.ObservedMember;
@@ -261,7 +261,7 @@ final class Conditions {
 
   /// True while the operator is changing the cluster and needs no intervention.
   private void addReconciling() {
-    ClusterRecord.Change change = cluster.clusterRecord().change();
+    ChangeRecord change = cluster.clusterRecord().change();
     if (settings.spec().paused()) {
       list.add(
           ConditionType.RECONCILING,

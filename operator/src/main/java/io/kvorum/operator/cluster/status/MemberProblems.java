@@ -4,7 +4,7 @@ import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.MemberPhase;
 import io.kvorum.crds.Reason;
-import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.ChangeRecord;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.Incompatibility;
 import io.kvorum.operator.model.MemberDiagnosis;
@@ -148,7 +148,7 @@ final class MemberProblems {
             == MemberDiagnosis.Remedy.WAIT;
   }
 
-  private Optional<ClusterRecord.Change> restartOf(ObservedMember member) {
+  private Optional<ChangeRecord> restartOf(ObservedMember member) {
     return Optional.ofNullable(cluster.clusterRecord().change())
         .filter(change ->
             change.type() == ChangeType.UPDATE_MEMBER && change.target().equals(member.name()));

@@ -1,12 +1,12 @@
 package io.kvorum.operator.cluster.status;
 
-import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.members.SpaceRules;
 import io.kvorum.operator.model.ByteSizes;
+import io.kvorum.operator.model.Change;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.ListedMember;
 import io.kvorum.operator.model.ObservedMember;
@@ -119,7 +119,7 @@ final class SpaceProblems {
           cluster.situation().voters().stream()
               .filter(listed ->
                   !listed.healthy()
-                      && !cluster.situation().changeIs(ChangeType.UPDATE_MEMBER, listed.name()))
+                      && !cluster.situation().runs(new Change.Restart(listed.name())))
               .map(ListedMember::name)
               .findFirst();
       return missing

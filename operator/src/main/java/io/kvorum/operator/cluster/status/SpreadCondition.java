@@ -59,7 +59,7 @@ record SpreadCondition(Situation s) {
   }
 
   private String next() {
-    if (s.leaving().isPresent() || s.ownVoters().size() > s.size()) {
+    if (s.move().isPresent() || s.ownVoters().size() > s.size()) {
       return "the operator is moving a member";
     }
     if (!s.desired().failurePolicy().replaceAutomatically()) {

@@ -202,7 +202,7 @@ public record Stall(
         .filter(listed -> listed.member() == null)
         .filter(listed -> s.naming().serialOfPeerUrl(listed.entry().peerUrl()).isEmpty())
         .filter(listed ->
-            listed.entry().learner() ? s.ownVoters().size() < s.wanted() : !listed.healthy())
+            listed.entry().learner() ? s.lacksVoter() : !listed.healthy())
         .findFirst()
         .map(listed ->
             new Stall(

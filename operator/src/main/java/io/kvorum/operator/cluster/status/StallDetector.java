@@ -6,6 +6,7 @@ import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.members.CorruptionRules;
+import io.kvorum.operator.members.MoveRules;
 import io.kvorum.operator.members.RolloutRules;
 import io.kvorum.operator.model.CertificateState;
 import io.kvorum.operator.model.DataOrigin;
@@ -110,7 +111,7 @@ final class StallDetector {
 
   private boolean lacksNewMember() {
     Situation s = cluster.situation();
-    return s.hasQuorum() && s.ownVoters().size() < s.wanted() && !s.hasLearnerUnderWay();
+    return s.hasQuorum() && s.lacksVoter() && !s.hasLearnerUnderWay();
   }
 
   /// Another controller may still deliver a Secret. But members cannot go back to plaintext.
@@ -302,7 +303,7 @@ final class StallDetector {
             && s.ownVoters().size() == s.size()
             && s.healthyVoters() == s.voters().size()
             && !s.hasLearnerUnderWay()
-            && s.move().filter(move -> !move.optional()).isEmpty()
+            && MoveRules.due(s).allMatch(next -> next.motive().isOptional())
             && behind.stream().allMatch(listed -> RolloutRules.mustMove(s, listed));
     return behind.stream()
         .flatMap(listed -> Stream.ofNullable(listed.member()))

@@ -9,6 +9,8 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.model.Change;
+import io.kvorum.operator.model.ChangeRecord;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.MemberDetails;
 import io.kvorum.operator.model.MemberHealth;
@@ -186,7 +188,7 @@ public final class StatusBuilder {
   }
 
   private StoreClusterStatus.@Nullable Change change() {
-    ClusterRecord.Change change = cluster.clusterRecord().change();
+    ChangeRecord change = cluster.clusterRecord().change();
     return change == null
         ? null
         : new StoreClusterStatus.Change(

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.MemberPhase;
@@ -14,6 +13,7 @@ import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.model.CertificateState;
+import io.kvorum.operator.model.Change;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.Decision;
 import io.kvorum.operator.model.MemberDetails;
@@ -90,7 +90,7 @@ final class StatusBuilderTest {
     ClusterRecord record =
         ClusterRecord.NONE
             .formed("c1")
-            .begin(ChangeType.UPDATE_MEMBER, "demo-2", Instant.EPOCH, "");
+            .begin(new Change.Restart("demo-2"), Instant.EPOCH, "");
 
     StoreClusterStatus status = ofVoters(record, pods);
 
@@ -130,7 +130,7 @@ final class StatusBuilderTest {
         Demo.observed(
             ClusterRecord.NONE
                 .formed("c1")
-                .begin(ChangeType.ADD_MEMBER, "demo-2", Instant.EPOCH.minus(age), ""),
+                .begin(new Change.Grow("demo-2"), Instant.EPOCH.minus(age), ""),
             List.of(voter(voter), member(2, MemberPhase.LEARNER, pod(0, Problem.NONE), learner)),
             new ReadResult.Known<>(
                 List.of(
