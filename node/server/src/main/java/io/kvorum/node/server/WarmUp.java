@@ -66,7 +66,7 @@ final class WarmUp implements AutoCloseable {
   private final LocalStatus member;
   private final Function<NodeConfig, Node> nodes;
   private final CompletableFuture<String> end = new CompletableFuture<>();
-  private final LongAdder rounds;
+  private final LongAdder rounds = new LongAdder();
 
   private final Thread thread = Thread.ofPlatform().name("warm-up").daemon().unstarted(this::run);
   private volatile boolean isQuiet = true;
@@ -74,7 +74,6 @@ final class WarmUp implements AutoCloseable {
   private WarmUp(LocalStatus member, Function<NodeConfig, Node> nodes) {
     this.member = member;
     this.nodes = nodes;
-    this.rounds = member.counters().warmUpRounds;
   }
 
   /// Begins in the background, unless the limit is zero or this JVM has no memory, CPU or compiler
@@ -148,6 +147,9 @@ final class WarmUp implements AutoCloseable {
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
       Thread cluster = spawn(() -> runWarmUp(directory));
       awaitCompilers();
+      if (!end.join().equals(NEEDLESS)) {
+        member.counters().load.warmedUp();
+      }
       cluster.join();
       StateDirectory.delete(directory);
     } catch (IOException | UncheckedIOException | InterruptedException e) {

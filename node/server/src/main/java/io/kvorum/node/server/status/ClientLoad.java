@@ -33,16 +33,19 @@ public final class ClientLoad {
 
   private final ArrayDeque<Sample> samples = new ArrayDeque<>();
   private int warmCallsPerSecond;
+  private volatile boolean hasWarmedUp;
   private volatile Others others = Others.INCOMPLETE;
 
-  /// Takes this member's counts, about once a second, on the Raft loop.
-  ///
-  /// @param calls those of clients, since the start
-  /// @param warmUpRounds those of its warm-up, which compile the same code
-  public void sample(long calls, long warmUpRounds, long nowNanos) {
+  /// Records that this member's warm-up has done all that it can.
+  public void warmedUp() {
+    hasWarmedUp = true;
+  }
+
+  /// Takes the calls that this member has answered so far, about once a second, on the Raft loop.
+  public void sample(long calls, long nowNanos) {
     Sample oldest = samples.size() < SAMPLES ? samples.peekFirst() : samples.pollFirst();
     samples.add(new Sample(calls, nowNanos));
-    if (oldest != null && calls + warmUpRounds >= WARM_CALLS) {
+    if (oldest != null && (hasWarmedUp || calls >= WARM_CALLS)) {
       warmCallsPerSecond = (int) ((calls - oldest.calls) * 1e9 / (nowNanos - oldest.nanos));
     }
   }

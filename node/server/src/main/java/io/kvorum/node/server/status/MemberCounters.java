@@ -49,8 +49,6 @@ public final class MemberCounters {
   /// The TTLs of granted leases.
   public final DurationHistogram leaseTtls = new DurationHistogram(1, 24);
 
-  public final LongAdder warmUpRounds = new LongAdder();
-
   /// This field and the following ones are gauges.
   public final LongAdder defragmenting = new LongAdder();
 

@@ -17,28 +17,29 @@ final class ClientLoadTest {
 
   @Test
   void coldMember_reportsNoLoad_untilItsClientsHaveWarmedIt() {
-    serve(9, 1_000, 0);
+    serve(9, 1_000);
     assertThat(load.warmCallsPerSecond()).isZero();
 
-    serve(1, 1_000, 0);
+    serve(1, 1_000);
     assertThat(load.warmCallsPerSecond()).isEqualTo(1_000);
   }
 
   @Test
   void memberThatHasWarmedUp_reportsItsFirstClients() {
-    serve(2, 500, 10_000);
+    load.warmedUp();
+    serve(2, 500);
 
     assertThat(load.warmCallsPerSecond()).isEqualTo(500);
   }
 
   @Test
   void load_outlastsAPauseOfASecond_butNotItsEnd() {
-    serve(20, 900, 0);
+    serve(20, 900);
 
-    serve(1, 0, 0);
+    serve(1, 0);
     assertThat(load.warmCallsPerSecond()).isEqualTo(600);
 
-    serve(2, 0, 0);
+    serve(2, 0);
     assertThat(load.warmCallsPerSecond()).isZero();
   }
 
@@ -63,10 +64,10 @@ final class ClientLoadTest {
     assertThat(load.others()).isEqualTo(expected);
   }
 
-  private void serve(int forSeconds, int callsPerSecond, long warmUpRounds) {
+  private void serve(int forSeconds, int callsPerSecond) {
     for (int left = forSeconds; left > 0; left--) {
       calls += callsPerSecond;
-      load.sample(calls, warmUpRounds, TimeUnit.SECONDS.toNanos(++seconds));
+      load.sample(calls, TimeUnit.SECONDS.toNanos(++seconds));
     }
   }
 }

@@ -90,7 +90,7 @@ public final class PeerTransport implements PeerSender {
   }
 
   void keepAlive() {
-    counters.load.sample(counters.callsAnswered(), counters.warmUpRounds.sum(), System.nanoTime());
+    counters.load.sample(counters.callsAnswered(), System.nanoTime());
     publishLoad();
     links.values().forEach(link -> link.watch(System.nanoTime()));
     counters.incompatiblePeers =
