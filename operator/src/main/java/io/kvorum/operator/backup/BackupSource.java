@@ -25,13 +25,26 @@ import org.jspecify.annotations.Nullable;
 /// @param hasDeltas false for upstream etcd
 /// @param obstacle why no backup can start; null if one can
 /// @param clusterRecord the cluster's while `spec.replicas` is 0, and otherwise none
+/// @param lacksVoters whether its member list has fewer voters than `spec.replicas`
 public record BackupSource(
     String clusterId,
     List<String> members,
     boolean hasDeltas,
     @Nullable Finding obstacle,
     @Nullable RestoredData restoredFrom,
-    ClusterRecord clusterRecord) {
+    ClusterRecord clusterRecord,
+    boolean lacksVoters) {
+
+  /// A source that is not known to lack voters.
+  public BackupSource(
+      String clusterId,
+      List<String> members,
+      boolean hasDeltas,
+      @Nullable Finding obstacle,
+      @Nullable RestoredData restoredFrom,
+      ClusterRecord clusterRecord) {
+    this(clusterId, members, hasDeltas, obstacle, restoredFrom, clusterRecord, false);
+  }
 
   /// Reads a cluster's status. A cluster that rejects writes can still be saved.
   public static BackupSource of(
@@ -59,7 +72,13 @@ public record BackupSource(
         !settings.runsEtcd(),
         obstacle(settings, status, members, clusterRecord),
         status.restoredFrom(),
-        settings.replicas() == 0 ? clusterRecord : ClusterRecord.NONE);
+        settings.replicas() == 0 ? clusterRecord : ClusterRecord.NONE,
+        status.votingReplicas() != null && status.votingReplicas() < settings.replicas());
+  }
+
+  /// Whether it began with one restored member, and has not got all its voters.
+  boolean growsAfterRestore() {
+    return restoredFrom != null && lacksVoters;
   }
 
   /// The hibernation whose members wait for a last backup.

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// Each type of run is due at a time that follows from its last success, however many times were
 /// missed since. So downtime ends in one catch-up, and a failed run stays due. The type that has
 /// waited longest goes first, so none starves another. A cluster that is about to hibernate gets
-/// one last backup at once, and no other run.
+/// one last backup at once, and no other run. A restored one gets its first when it is whole.
 public final class SchedulePlanner {
 
   /// Users, roles and leases change without a new revision, and the bucket may have been emptied.
@@ -40,6 +40,10 @@ public final class SchedulePlanner {
 
   /// The observed revision is never older than this.
   private static final Duration REVISION_LAG = Duration.ofMinutes(1);
+
+  /// How long the first backup after a restore waits for the other voters. They may never come, and
+  /// until that backup a disaster loses all new writes. It is the default interval of deltas.
+  static final Duration GROWTH_LIMIT = Duration.ofMinutes(5);
 
   /// The reasons that say that the backups in the destination are bad.
   static final List<Reason> BAD_CHAIN = List.of(Reason.DAMAGED, Reason.HASH_MISMATCH);
@@ -178,6 +182,10 @@ public final class SchedulePlanner {
     if (otherCluster || !settings.location().equals(coverage.location())) {
       if (coverage.newest() != null || (otherCluster && !coverage.clusterId().isEmpty())) {
         oweFull();
+      }
+      // A backup cannot have been due before its cluster existed, however long a restore took.
+      if (otherCluster && fullDueSince != null) {
+        fullDueSince = now;
       }
       coverage = ArchiveCoverage.empty(clusterId, settings.location());
       Stream.of(BackupType.values()).forEach(this::forgetFailure);
@@ -340,7 +348,7 @@ public final class SchedulePlanner {
   /// When a run may start: when it is due, and its back-off has passed. The back-off never skips a
   /// time of the schedule, or the first attempt at a last backup.
   private Instant readyAt(BackupType type, Map<BackupType, Instant> due) {
-    Instant dueAt = Objects.requireNonNull(due.get(type));
+    Instant dueAt = Objects.requireNonNull(due.get(type)).plus(waitForVoters());
     Failure failure = lastRun(type).failure();
     if (failure == null || lastBackupDueSince(type).filter(failure.at()::isBefore).isPresent()) {
       return dueAt;
@@ -353,6 +361,14 @@ public final class SchedulePlanner {
             .plus(pause.multipliedBy(type == BackupType.VERIFIED ? VERIFY_RETRY_FACTOR : 1));
     Instant soonest = settings.next(type, failure.at()).filter(retry::isAfter).orElse(retry);
     return soonest.isAfter(dueAt) ? soonest : dueAt;
+  }
+
+  /// A restored cluster begins with one cold member, which takes all clients and sends its data to
+  /// the learners. A backup on top of that slows them all, and may fail.
+  private Duration waitForVoters() {
+    return coverage.newest() == null && observed.source().growsAfterRestore()
+        ? GROWTH_LIMIT
+        : Duration.ZERO;
   }
 
   /// A name with the time in it. A clock that went back may have used that time before.

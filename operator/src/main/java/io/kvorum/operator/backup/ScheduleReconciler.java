@@ -191,8 +191,11 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
             .map(each -> CtlJob.location(each.getSpec().destination()))
             .collect(Collectors.toSet());
     boolean awaitsJob = places.advance(settings, decision.memory(), inUse, observed);
-    Duration poll =
-        observed.source().obstacle() == null && !awaitsJob ? POLL_INTERVAL : WHILE_WAITING;
+    boolean awaitsCluster =
+        observed.source().obstacle() != null
+            || (observed.source().growsAfterRestore()
+                && decision.memory().coverage().newest() == null);
+    Duration poll = awaitsCluster || awaitsJob ? WHILE_WAITING : POLL_INTERVAL;
     return Stream.concat(
             Stream.of(poll, settings.deltaInterval()),
             decision.wakeAt().map(time -> Duration.between(observed.now(), time)).stream())

@@ -158,6 +158,13 @@ public final class ScheduleStatusBuilder {
               Reason.BACKED_UP,
               "revision %d is saved in %s%s"
                   .formatted(savedRevision, coverage.location(), warning)));
+    } else if (decision.wakeAt().isPresent() && observed.source().growsAfterRestore()) {
+      conditions.add(
+          Readiness.RECONCILING,
+          new Finding(
+              Reason.FIRST_BACKUP,
+              "the first backup of cluster %s waits until it has all its voters, or until %s"
+                  .formatted(coverage.clusterId(), decision.wakeAt().get())));
     } else if (decision.memory().current() != null || decision.memory().fullDueSince() != null) {
       conditions.add(
           Readiness.RECONCILING,

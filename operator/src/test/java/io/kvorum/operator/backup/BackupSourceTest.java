@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// When a cluster that serves can be saved.
@@ -44,6 +45,13 @@ final class BackupSourceTest {
     assertThat(source(waking).awaitingBackup()).isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource({"1, true", "2, true", "3, false", "null, false"})
+  void voters_areLacking_onlyIfTheMemberListSaysSo(String voters, boolean lacks) {
+    assertThat(source(ClusterRecord.NONE, "votingReplicas: " + voters).lacksVoters())
+        .isEqualTo(lacks);
+  }
+
   private static ClusterRecord restoring(String request, Stage stage) {
     var shortfall = new RecoveryRecord.Shortfall(0, List.of());
     return ClusterRecord.NONE.recovering(
@@ -52,10 +60,15 @@ final class BackupSourceTest {
   }
 
   private static BackupSource source(ClusterRecord clusterRecord) {
+    return source(clusterRecord, "");
+  }
+
+  private static BackupSource source(ClusterRecord clusterRecord, String moreStatus) {
     StoreCluster cluster = Demo.cluster("");
     cluster.setStatus(
         Serialization.unmarshal(
-            "clusterID: c1\nfailuresTolerated: 0\nmembers: [{name: demo-1, role: Leader, healthy: true}]",
+            "clusterID: c1\nfailuresTolerated: 0\nmembers: [{name: demo-1, role: Leader, healthy: true}]\n"
+                + moreStatus,
             StoreClusterStatus.class));
     return BackupSource.of(Demo.settings(""), cluster, clusterRecord);
   }

@@ -86,6 +86,52 @@ final class SchedulePlannerTest {
   }
 
   @Test
+  void restoreInPlace_isSaved_whenItHasAllItsVoters() {
+    ScheduleSimulation world = settled();
+    restore(world);
+    world.run(ofMinutes(2));
+    assertThat(world.starts).isEmpty();
+    assertThat(world.condition(ConditionType.READY)).isEqualTo("False FirstBackup");
+    assertThat(world.status().conditions().toString()).contains("until it has all its voters");
+
+    world.lacksVoters = false;
+    Instant whole = world.now;
+    world.run(ofMinutes(1));
+    assertThat(world.starts(FULL)).containsExactly(whole);
+  }
+
+  @Test
+  void restoredCluster_thatNeverGetsItsVoters_isSavedAfterTheLimit_andThenAsUsual() {
+    var world = new ScheduleSimulation(DAILY);
+    world.clusterId = "";
+    world.obstacle = new Finding(Reason.FORMING, "");
+    world.run(ofHours(1));
+    world.obstacle = null;
+    restore(world);
+    Instant restored = world.now;
+    world.run(ofHours(1));
+
+    assertThat(world.starts(FULL)).containsExactly(restored.plus(SchedulePlanner.GROWTH_LIMIT));
+    assertThat(world.starts(VERIFIED)).hasSize(1);
+    assertThat(secondsBetween(world.starts(DELTA))).isNotEmpty().containsOnly(300L);
+  }
+
+  @Test
+  void newCluster_isSavedAtOnce_althoughItLacksVoters() {
+    var world = new ScheduleSimulation(DAILY);
+    world.lacksVoters = true;
+    world.run(ofMinutes(1));
+
+    assertThat(world.starts(FULL)).hasSize(1);
+  }
+
+  private static void restore(ScheduleSimulation world) {
+    world.clusterId = "b";
+    world.restoredFrom = new RestoredData("s3://safe", 1, null, "b", "1s", null, null);
+    world.lacksVoters = true;
+  }
+
+  @Test
   void promotedCluster_isSavedAtOnce_andOnlyOnce() {
     ScheduleSimulation world = settled();
     world.hasDeltas = false;

@@ -44,6 +44,7 @@ final class ScheduleSimulation {
   long revision = 1;
   boolean writes = true;
   boolean hasDeltas = true;
+  boolean lacksVoters;
   boolean diesBeforeCreating;
   @Nullable Finding obstacle;
   @Nullable String gap;
@@ -116,7 +117,13 @@ final class ScheduleSimulation {
   private ScheduleDecision pass() {
     var source =
         new BackupSource(
-            clusterId, List.of("demo-1"), hasDeltas, obstacle, restoredFrom, clusterRecord);
+            clusterId,
+            List.of("demo-1"),
+            hasDeltas,
+            obstacle,
+            restoredFrom,
+            clusterRecord,
+            lacksVoters);
     var observed =
         new ObservedSchedule(
             now,
@@ -197,7 +204,7 @@ final class ScheduleSimulation {
     StoreBackupScheduleStatus shown = status();
     assertThat(runs.size())
         .isLessThanOrEqualTo(BackupType.values().length * 2 * SchedulePlanner.HISTORY + 1);
-    assertThat(shown.clusterID()).isEqualTo(clusterId);
+    assertThat(Objects.requireNonNullElse(shown.clusterID(), "")).isEqualTo(clusterId);
     if (shown.lastBackup() != null) {
       assertThat(shown.lastBackup().uri())
           .as("a backup of this cluster")
