@@ -33,8 +33,9 @@ train() {
   trap 'exit 130' INT
   net=127.$((RANDOM % 200 + 20)).$((RANDOM % 250 + 1))
   printf 'kvorum: creating the AOT caches of node and ctl\n' >&2
-  training_member 1 "${learning_flags[@]}" -XX:AOTCacheOutput="$directory/node.aot" -Dkvorum.jvm-ends=true
   training_member 2 -XX:TieredStopAtLevel=1
+  share_certificates
+  training_member 1 "${learning_flags[@]}" -XX:AOTCacheOutput="$directory/node.aot" -Dkvorum.jvm-ends=true
   # On a busy machine a request may fail. It still trains the same code.
   (await 600 training_member_serves 1 && await 600 training_member_serves 2 && { "$work" || :; }) </dev/null >"$directory/log" 2>&1 &
   pids+=($!)
@@ -80,6 +81,18 @@ training_member() {
       --listen-client-urls "https://$net.$number:2379,http://$net.$number:2379" --advertise-client-urls "https://$net.$number:2379"
   ) </dev/null >"$directory/log$number" 2>&1 9>&- &
   pids+=($!)
+}
+
+# Gives member 1 the certificates that member 2 generates. If the cache held the class that generates them, every start would
+# verify Bouncy Castle's signed jars.
+share_certificates() {
+  await 600 has_certificates_or_ended "${pids[0]}" || :
+  mkdir -m 700 "$directory/data1"
+  cp -a "$directory/data2/fixtures" "$directory/data1" 2>/dev/null || :
+}
+
+has_certificates_or_ended() {
+  [ -s "$directory/data2/fixtures/peer/cert.pem" ] || ! kill -0 "$1" 2>/dev/null
 }
 
 training_member_serves() {
@@ -182,7 +195,7 @@ load() {
   generate "$@" --key-space-size "${keys:-10000}" --val-size "${bytes:-256}"
 }
 
-# Creates the cache of the program $2 in the directory $1: the operator or the plugin. Only images and releases get one.
+# Creates the cache of the program $2 in the directory $1: the operator or the plugin. Only images, releases and benchmarks get one.
 # The run finds no API server, so it needs no Kubernetes. It still loads the client, TLS, JSON and the command line.
 train_kubernetes() {
   local programs=$1 name=$2 words=("${@:3}") directory
