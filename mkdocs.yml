@@ -188,6 +188,7 @@ nav:
           - develop/localkube.md
           - develop/fuzzing.md
           - develop/faults.md
+          - develop/operator-speed.md
           - develop/comparisons.md
           - develop/ordinary-day.md
           - develop/platform-day.md

@@ -72,6 +72,7 @@ func runLoad(arguments []string) {
 	loadFlags.StringVar(&secure.Cacert, "cacert", "", "the CA's file")
 	loadFlags.StringVar(&secure.Cert, "cert", "", "the client certificate's file")
 	loadFlags.StringVar(&secure.Key, "key", "", "its key's file")
+	loadFlags.BoolVar(&secure.InsecureSkipVerify, "skip-verify", false, "accept any certificate of a member")
 	check(loadFlags.Parse(arguments[1:]))
 	secure.InsecureTransport = secure.Cacert == ""
 	if *loadFill {

@@ -4,6 +4,7 @@ import io.kvorum.bench.cli.CompareCommand;
 import io.kvorum.bench.cli.FaultsCommand;
 import io.kvorum.bench.cli.KubernetesCommand;
 import io.kvorum.bench.cli.LoadCommands;
+import io.kvorum.bench.cli.OperatorCommand;
 import io.kvorum.bench.cli.WorkloadsCommand;
 import io.kvorum.bench.load.LibraryLogging;
 import java.util.Objects;
@@ -31,7 +32,8 @@ import picocli.CommandLine.ParameterException;
       CompareCommand.class,
       WorkloadsCommand.class,
       FaultsCommand.class,
-      KubernetesCommand.class
+      KubernetesCommand.class,
+      OperatorCommand.class
     })
 public final class Main {
 

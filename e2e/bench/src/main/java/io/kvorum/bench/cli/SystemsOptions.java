@@ -1,10 +1,10 @@
 package io.kvorum.bench.cli;
 
 import io.kvorum.bench.cluster.SystemUnderTest;
-import io.kvorum.testkit.ProjectRoot;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /// The options of the commands that start clusters of their own.
@@ -18,8 +18,7 @@ final class SystemsOptions {
       description = "etcd, kvorum, NAME=PROGRAM or NAME=CHECKOUT. The first is the baseline.")
   List<String> systems = List.of();
 
-  @Option(names = "--dir", description = "Directory for the clusters' data. Default: target/bench.")
-  @Nullable Path directory;
+  @Mixin DirectoryOption directory = new DirectoryOption();
 
   @Option(
       names = "--cpus",
@@ -40,8 +39,6 @@ final class SystemsOptions {
   }
 
   Path dataDirectory() {
-    return directory != null
-        ? directory.toAbsolutePath()
-        : ProjectRoot.find().resolve("target/bench");
+    return directory.path();
   }
 }

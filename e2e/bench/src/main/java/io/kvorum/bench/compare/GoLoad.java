@@ -10,20 +10,27 @@ import io.kvorum.testkit.Program;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// A load from etcd's Go client.
-final class GoLoad implements PreparedLoad {
+public final class GoLoad implements PreparedLoad {
   private final GoProgram client;
 
-  /// The load's own flags override those of the cluster.
   GoLoad(String load, BenchCluster cluster) {
+    this(
+        load,
+        Stream.concat(cluster.flags().stream(), Stream.of("--endpoints=" + cluster.endpoints()))
+            .toList());
+  }
+
+  /// The load's own flags override those that say how to reach the cluster.
+  public GoLoad(String load, List<String> clusterFlags) {
     var words = new ArrayList<>(List.of(load.split(" ", -1)));
-    words.add(1, "--endpoints=" + cluster.endpoints());
-    words.addAll(1, cluster.flags());
+    words.addAll(1, clusterFlags);
     client = new GoProgram(Program.command(words).under("goclient", "load"));
   }
 
-  GoLoad begin() {
+  public GoLoad begin() {
     client.writeLine("");
     return this;
   }
@@ -34,7 +41,7 @@ final class GoLoad implements PreparedLoad {
     return begin().result();
   }
 
-  LoadResult runFor(Duration length) {
+  public LoadResult runFor(Duration length) {
     begin();
     Pacing.pause(length);
     return end();
@@ -46,7 +53,7 @@ final class GoLoad implements PreparedLoad {
     String _ = client.readLine();
   }
 
-  LoadResult end() {
+  public LoadResult end() {
     client.program().endInput();
     return result();
   }
