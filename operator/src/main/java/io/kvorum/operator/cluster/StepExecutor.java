@@ -1,5 +1,7 @@
 package io.kvorum.operator.cluster;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Service;
@@ -174,12 +176,14 @@ public final class StepExecutor {
               namespace,
               name,
               uid,
-              "{\"%s\":\"%s\",\"%s\":null,\"%s\":null}"
-                  .formatted(Labels.CREATED_FOR, memberUid, Labels.REDUNDANT, Labels.OTHER_DATA));
+              object()
+                  .put(Labels.CREATED_FOR, memberUid)
+                  .putNull(Labels.REDUNDANT)
+                  .putNull(Labels.OTHER_DATA));
       case Step.MarkOtherData(var name, var uid, var _) ->
-          annotate(namespace, name, uid, "{\"%s\":\"true\"}".formatted(Labels.OTHER_DATA));
+          annotate(namespace, name, uid, object().put(Labels.OTHER_DATA, "true"));
       case Step.RetainVolume(var name, var uid, var _) ->
-          annotate(namespace, name, uid, "{\"%s\":\"true\"}".formatted(Labels.REDUNDANT));
+          annotate(namespace, name, uid, object().put(Labels.REDUNDANT, "true"));
       case Step.LabelPod label -> label(namespace, label);
       case Step.CreateJob create -> recovery.create(create);
       case Step.CreateCheck check -> recovery.create(check);
@@ -385,23 +389,17 @@ public final class StepExecutor {
     var claim = client.persistentVolumeClaims().inNamespace(namespace).withName(name);
     HasMetadata there = claim.get();
     if (there != null && there.getMetadata().getUid().equals(record.volumeUid())) {
-      String patch =
-          "{\"metadata\":{\"annotations\":{\"%s\":\"%s\"}}}"
-              .formatted(Labels.PEER_SCHEME, Scheme.of(record.peerUrl()).text());
-      recent.wrote(claim.patch(merge(), patch));
+      ObjectNode patch = object();
+      patch.withObject("/metadata/annotations").put(Labels.PEER_SCHEME, Scheme.of(record.peerUrl()).text());
+      recent.wrote(claim.patch(merge(), patch.toString()));
     }
   }
 
   private StepOutcome grow(String namespace, String name, long bytes) {
-    String patch =
-        "{\"metadata\":{\"annotations\":{\"%s\":\"%d\"}},\"spec\":{\"resources\":{\"requests\":{\"storage\":\"%2$d\"}}}}"
-            .formatted(Labels.SIZE, bytes);
-    return written(
-        client
-            .persistentVolumeClaims()
-            .inNamespace(namespace)
-            .withName(name)
-            .patch(merge(), patch));
+    ObjectNode patch = object();
+    patch.withObject("/metadata/annotations").put(Labels.SIZE, Long.toString(bytes));
+    patch.withObject("/spec/resources/requests").put("storage", Long.toString(bytes));
+    return patch(client.persistentVolumeClaims().inNamespace(namespace).withName(name), patch);
   }
 
   /// A restored claim loses its mark before a Pod runs on it, so a marked one has no client's
@@ -416,25 +414,28 @@ public final class StepExecutor {
                 settings.naming().namespace(),
                 name,
                 uid,
-                "{\"%s\":null}".formatted(Labels.AWAITS_RESTORE)));
+                object().putNull(Labels.AWAITS_RESTORE)));
   }
 
-  private StepOutcome annotate(String namespace, String claim, String uid, String annotations) {
-    String patch = "{\"metadata\":{\"uid\":\"%s\",\"annotations\":%s}}".formatted(uid, annotations);
-    return written(
-        client
-            .persistentVolumeClaims()
-            .inNamespace(namespace)
-            .withName(claim)
-            .patch(merge(), patch));
+  private StepOutcome annotate(String namespace, String claim, String uid, ObjectNode annotations) {
+    ObjectNode patch = object();
+    patch.putObject("metadata").put("uid", uid).set("annotations", annotations);
+    return patch(client.persistentVolumeClaims().inNamespace(namespace).withName(claim), patch);
   }
 
   private StepOutcome label(String namespace, Step.LabelPod label) {
-    String patch =
-        "{\"metadata\":{\"uid\":\"%s\",\"labels\":{\"%s\":\"%s\"}}}"
-            .formatted(label.uid(), Labels.ROLE, label.role().text());
-    return written(
-        client.pods().inNamespace(namespace).withName(label.member()).patch(merge(), patch));
+    ObjectNode patch = object();
+    ObjectNode metadata = patch.putObject("metadata").put("uid", label.uid());
+    metadata.putObject("labels").put(Labels.ROLE, label.role().text());
+    return patch(client.pods().inNamespace(namespace).withName(label.member()), patch);
+  }
+
+  private StepOutcome patch(Resource<? extends HasMetadata> resource, ObjectNode patch) {
+    return written(resource.patch(merge(), patch.toString()));
+  }
+
+  private static ObjectNode object() {
+    return JsonNodeFactory.instance.objectNode();
   }
 
   private static PatchContext merge() {
