@@ -90,6 +90,7 @@
     <picocli.version>4.7.7</picocli.version>
     <prometheus.version>1.10.0</prometheus.version>
     <protobuf.version>4.37.1</protobuf.version>
+    <record-builder.version>53</record-builder.version>
     <rocksdb.version>11.14.0</rocksdb.version>
     <s3proxy.version>4.1.0</s3proxy.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -301,6 +302,12 @@
         <groupId>org.jspecify</groupId>
         <artifactId>jspecify</artifactId>
         <version>${jspecify.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.soabase.record-builder</groupId>
+        <artifactId>record-builder-core</artifactId>
+        <version>${record-builder.version}</version>
+        <scope>provided</scope>
       </dependency>
       <dependency>
         <groupId>at.favre.lib</groupId>
@@ -571,6 +578,8 @@
                   <ignored>org.assertj:assertj-core</ignored>
                   <ignored>org.jspecify:jspecify</ignored>
                   <ignored>org.junit.jupiter:junit-jupiter</ignored>
+                  <!-- Only the compiler reads its annotation. -->
+                  <ignored>io.soabase.record-builder:record-builder-core</ignored>
                   <!-- Other libraries load these by name. -->
                   <ignored>io.fabric8:kubernetes-client</ignored>
                   <ignored>io.fabric8:kubernetes-httpclient-okhttp</ignored>
@@ -753,7 +762,7 @@
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
+                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
               </compilerArgs>
               <annotationProcessorPaths combine.children="append">
                 <path>

@@ -38,6 +38,10 @@
       <artifactId>node-client</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.soabase.record-builder</groupId>
+      <artifactId>record-builder-core</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.javaoperatorsdk</groupId>
       <artifactId>operator-framework-core</artifactId>
       <exclusions>
@@ -115,6 +119,19 @@
 
   <build>
     <plugins>
+      <!-- It writes the builders and copy methods of large records. -->
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <configuration>
+          <annotationProcessorPaths combine.children="append">
+            <path>
+              <groupId>io.soabase.record-builder</groupId>
+              <artifactId>record-builder-processor</artifactId>
+              <version>${record-builder.version}</version>
+            </path>
+          </annotationProcessorPaths>
+        </configuration>
+      </plugin>
       <!-- The plugin's tests use the simulated cluster. Maven wants the jar even if no test is compiled. -->
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>

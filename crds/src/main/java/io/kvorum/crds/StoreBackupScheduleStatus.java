@@ -3,6 +3,7 @@ package io.kvorum.crds;
 import com.fasterxml.jackson.annotation.JsonClassDescription;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.kubernetes.api.model.Condition;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// What a schedule has saved.
 @JsonClassDescription("What the schedule has saved, and what it does next.")
 @ApiType
+@RecordBuilder
 public record StoreBackupScheduleStatus(
     @JsonPropertyDescription(
             "Generation of the spec that this status describes. It is -1 until the operator has seen the object.")
@@ -39,18 +41,9 @@ public record StoreBackupScheduleStatus(
   public StoreBackupScheduleStatus withWarnings(List<Finding> more) {
     var all = new ArrayList<Finding>(warnings == null ? List.of() : warnings);
     all.addAll(more);
-    return new StoreBackupScheduleStatus(
-        observedGeneration,
-        conditions,
-        all.isEmpty() ? null : List.copyOf(all),
-        clusterID,
-        lastBackup,
-        verified,
-        oldestRevision,
-        oldestTime,
-        unarchivedRevisions,
-        nextBackupTime,
-        nextVerificationTime);
+    return StoreBackupScheduleStatusBuilder.builder(this)
+        .warnings(all.isEmpty() ? null : List.copyOf(all))
+        .build();
   }
 
   /// A state of the store that can be restored.

@@ -3,6 +3,7 @@ package io.kvorum.crds;
 import com.fasterxml.jackson.annotation.JsonClassDescription;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.kubernetes.api.model.Condition;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
@@ -11,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// The progress and the result of a backup.
 @JsonClassDescription("Progress and result of the backup.")
 @ApiType
+@RecordBuilder
 public record StoreBackupStatus(
     @JsonPropertyDescription(
             "Generation of the spec that this status describes. It is -1 until the operator has seen the object.")
@@ -57,9 +59,7 @@ public record StoreBackupStatus(
             "True if the status was lost, and this one comes from the annotation kvorum.io/saved-status. Whoever may edit the StoreBackup can write that, so no schedule counts this result.")
         @Nullable Boolean unconfirmed) {
   public static final StoreBackupStatus EMPTY =
-      new StoreBackupStatus(
-          null, null, null, null, null, null, null, null, null, null, null, null, null, null, null,
-          null, null, null, null, null, null, null);
+      StoreBackupStatusBuilder.builder().build();
 
   /// What a backup holds.
   public enum Saved implements ApiName {
@@ -74,43 +74,26 @@ public record StoreBackupStatus(
       List<Condition> newConditions,
       @Nullable Instant started,
       @Nullable Instant completed) {
-    return with(newPhase, newConditions, started, completed, unconfirmed);
+    return StoreBackupStatusBuilder.builder(this)
+        .observedGeneration(
+            newConditions.isEmpty() ? null : newConditions.getFirst().getObservedGeneration())
+        .phase(newPhase)
+        .conditions(newConditions)
+        .startTime(started)
+        .completionTime(completed)
+        .build();
+  }
+
+  /// The result alone, without the course of the run.
+  public StoreBackupStatus result() {
+    return in(null, List.of(), null, null);
   }
 
   /// The same result, marked as one that no Job is known to have reported.
   public StoreBackupStatus asUnconfirmed() {
-    return with(
-        phase, Objects.requireNonNullElse(conditions, List.of()), startTime, completionTime, true);
-  }
-
-  private StoreBackupStatus with(
-      @Nullable RunPhase newPhase,
-      List<Condition> newConditions,
-      @Nullable Instant started,
-      @Nullable Instant completed,
-      @Nullable Boolean isUnconfirmed) {
-    return new StoreBackupStatus(
-        newConditions.isEmpty() ? null : newConditions.getFirst().getObservedGeneration(),
-        newPhase,
-        newConditions,
-        started,
-        completed,
-        type,
-        clusterID,
-        backupName,
-        uri,
-        sizeBytes,
-        sha256,
-        revision,
-        time,
-        fullBackupReason,
-        oldestRevision,
-        oldestTime,
-        verified,
-        warning,
-        timeline,
-        fork,
-        otherTimelines,
-        isUnconfirmed);
+    List<Condition> all = Objects.requireNonNullElse(conditions, List.of());
+    return StoreBackupStatusBuilder.builder(in(phase, all, startTime, completionTime))
+        .unconfirmed(true)
+        .build();
   }
 }

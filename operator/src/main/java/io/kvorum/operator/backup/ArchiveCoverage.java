@@ -6,7 +6,6 @@ import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupStatus;
 import io.kvorum.operator.jobs.CtlJob;
 import io.kvorum.operator.kubernetes.SavedStatus;
-import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +36,7 @@ public record ArchiveCoverage(
             && result.oldestRevision() != null
             && result.oldestRevision() >= last.revision();
     return new ArchiveCoverage(
-        clusterId, location, result.in(null, List.of(), null, null), aged ? null : last);
+        clusterId, location, result.result(), aged ? null : last);
   }
 
   @Nullable BackupVerification verification() {

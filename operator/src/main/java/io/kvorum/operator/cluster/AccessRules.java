@@ -39,7 +39,7 @@ final class AccessRules {
                 clientTls(access, before.inForce().clientTLS(), s), auth(access, hasAuth));
     return Optional.<Step>of(
             new Step.UpdateClusterState(
-                record.keeping(next), "recording the client TLS and the authentication"))
+                record.withAccess(next), "recording the client TLS and the authentication"))
         .filter(step -> !next.equals(before) && s.objection(step).isEmpty());
   }
 

@@ -55,7 +55,7 @@ final class BootstrapRules {
       String name = s.naming().member(serial);
       return new Step.UpdateClusterState(
           s.clusterRecord()
-              .allocate(serial)
+              .withLastSerial(serial)
               .withSource(SourceRecord.of("", SourceRecord.Verdict.EMPTY, "", s.observed().now()))
               .begin(
                   new Change.Bootstrap(name), s.observed().now(), "the cluster does not exist yet"),

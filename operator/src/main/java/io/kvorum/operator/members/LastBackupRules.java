@@ -127,7 +127,7 @@ public final class LastBackupRules {
   private static Step stop(Situation s, Hibernation recorded, String why) {
     ClusterRecord record = s.clusterRecord();
     return save(
-        record.seeing(record.lastSeen().withHighestRevision(highestRevision(s))),
+        record.withLastSeen(record.lastSeen().withHighestRevision(highestRevision(s))),
         new Hibernation(recorded.since(), recorded.revision(), true),
         "the members stop, because " + why);
   }
@@ -138,7 +138,7 @@ public final class LastBackupRules {
   }
 
   private static Step save(ClusterRecord record, @Nullable Hibernation next, String reason) {
-    return new Step.UpdateClusterState(record.hibernating(next), reason);
+    return new Step.UpdateClusterState(record.withHibernation(next), reason);
   }
 
   /// The warning for a hibernated cluster that has a schedule, and revisions that are in no backup.

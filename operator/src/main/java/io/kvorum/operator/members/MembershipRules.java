@@ -374,7 +374,7 @@ public final class MembershipRules {
     ClusterRecord before = s.clusterRecord();
     int serial = Math.max(before.lastSerial(), s.naming().serial(plan.member()).orElseThrow());
     return new Step.UpdateClusterState(
-        before.allocate(serial).begin(plan, s.observed().now(), reason),
+        before.withLastSerial(serial).begin(plan, s.observed().now(), reason),
         "%s begins with the new member %s: %s"
             .formatted(plan.type().text(), plan.member(), reason));
   }

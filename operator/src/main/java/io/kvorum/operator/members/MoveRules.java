@@ -223,7 +223,7 @@ public final class MoveRules {
     return isRejected || isLate
         ? Optional.of(
             new Step.UpdateClusterState(
-                s.clusterRecord().moveFailed(s.observed().now()).finished(),
+                s.clusterRecord().withLastFailedMove(s.observed().now()).finished(),
                 next.name() + " cannot start, so the move is tried again later"))
         : Optional.empty();
   }

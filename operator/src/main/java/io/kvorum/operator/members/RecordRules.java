@@ -58,7 +58,7 @@ public final class RecordRules {
                     .noneMatch(listed -> hasName(s, listed, running.member())))
         .map(done ->
             new Step.UpdateClusterState(
-                s.clusterRecord().replaced(done), "recording the replacement of " + done.member()));
+                s.clusterRecord().withLastReplacement(done), "recording the replacement of " + done.member()));
   }
 
   public static Stream<Step> remember(Situation s, ObservedMember member) {
@@ -92,7 +92,7 @@ public final class RecordRules {
         ? Stream.empty()
         : Stream.of(
             new Step.UpdateClusterState(
-                s.clusterRecord().seeing(seen), "recording what the members report"));
+                s.clusterRecord().withLastSeen(seen), "recording what the members report"));
   }
 
   /// Each member's client TLS, to be recorded. It follows the spec once the member runs with it. It
@@ -131,7 +131,7 @@ public final class RecordRules {
     return next != null && (own == null || next.compareTo(own) < 0)
         ? Optional.of(
             new Step.UpdateClusterState(
-                s.clusterRecord().seeing(seen.withClientTls(member.name(), next)),
+                s.clusterRecord().withLastSeen(seen.withClientTls(member.name(), next)),
                 "recording the client TLS of " + member.name()))
         : Optional.empty();
   }

@@ -130,7 +130,7 @@ public record Canary(Situation s) {
 
   public Step enlist(ObservedMember member, String reason) {
     return new Step.UpdateClusterState(
-        s.clusterRecord().seeing(s.clusterRecord().lastSeen().withCanary(member.name())),
+        s.clusterRecord().withLastSeen(s.clusterRecord().lastSeen().withCanary(member.name())),
         member.name() + " is a canary: " + reason);
   }
 

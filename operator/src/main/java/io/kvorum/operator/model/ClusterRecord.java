@@ -2,6 +2,7 @@ package io.kvorum.operator.model;
 
 import io.kvorum.crds.ApiName;
 import io.kvorum.crds.TlsSpec;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Invariants: `bootstrapped` never becomes false again, only a recovery changes `clusterId`, and
 /// `lastSerial` never decreases. Only a record that 0.1.0 has written lacks `access`.
+@RecordBuilder
 public record ClusterRecord(
     boolean bootstrapped,
     @Nullable String clusterId,
@@ -27,7 +29,8 @@ public record ClusterRecord(
     LastSeen lastSeen,
     @Nullable Hibernation hibernation,
     @Nullable AccessRecord access,
-    @Nullable AccountsRecord accounts) {
+    @Nullable AccountsRecord accounts)
+    implements ClusterRecordBuilder.With {
   public static final ClusterRecord NONE =
       new ClusterRecord(
           false, null, 0, null, null, null, 0, DataOrigin.NONE, LastSeen.NOTHING, null, null, null);
@@ -110,175 +113,25 @@ public record ClusterRecord(
   /// The record once the cluster is bootstrapped. With another ID it forgets the highest revision.
   public ClusterRecord formed(@Nullable String id) {
     LastSeen seen = Objects.equals(id, clusterId) ? lastSeen : lastSeen.withHighestRevision(0);
-    return new ClusterRecord(
-        true,
-        id,
-        lastSerial,
-        change,
-        lastReplacement,
-        lastFailedMove,
-        lastChangeId,
-        origin,
-        seen,
-        hibernation,
-        access,
-        accounts);
+    return with().bootstrapped(true).clusterId(id).lastSeen(seen).build();
   }
 
   public ClusterRecord begin(Change plan, Instant now, String reason) {
     long id = lastChangeId + 1;
-    var begun = new ChangeRecord(id, now, reason, plan);
-    return new ClusterRecord(
-        bootstrapped,
-        clusterId,
-        lastSerial,
-        begun,
-        lastReplacement,
-        lastFailedMove,
-        id,
-        origin,
-        lastSeen,
-        hibernation,
-        access,
-        accounts);
-  }
-
-  public ClusterRecord allocate(int serial) {
-    return new ClusterRecord(
-        bootstrapped,
-        clusterId,
-        serial,
-        change,
-        lastReplacement,
-        lastFailedMove,
-        lastChangeId,
-        origin,
-        lastSeen,
-        hibernation,
-        access,
-        accounts);
-  }
-
-  public ClusterRecord replaced(Replacement replacement) {
-    return new ClusterRecord(
-        bootstrapped,
-        clusterId,
-        lastSerial,
-        change,
-        replacement,
-        lastFailedMove,
-        lastChangeId,
-        origin,
-        lastSeen,
-        hibernation,
-        access,
-        accounts);
-  }
-
-  /// The record after a move was given up. The next attempt waits.
-  public ClusterRecord moveFailed(Instant now) {
-    return new ClusterRecord(
-        bootstrapped,
-        clusterId,
-        lastSerial,
-        change,
-        lastReplacement,
-        now,
-        lastChangeId,
-        origin,
-        lastSeen,
-        hibernation,
-        access,
-        accounts);
+    return withLastChangeId(id).withChange(new ChangeRecord(id, now, reason, plan));
   }
 
   public ClusterRecord finished() {
-    return new ClusterRecord(
-        bootstrapped,
-        clusterId,
-        lastSerial,
-        null,
-        lastReplacement,
-        lastFailedMove,
-        lastChangeId,
-        origin,
-        lastSeen,
-        hibernation,
-        access,
-        accounts);
-  }
-
-  public ClusterRecord seeing(LastSeen seen) {
-    return new ClusterRecord(
-        bootstrapped,
-        clusterId,
-        lastSerial,
-        change,
-        lastReplacement,
-        lastFailedMove,
-        lastChangeId,
-        origin,
-        seen,
-        hibernation,
-        access,
-        accounts);
-  }
-
-  public ClusterRecord hibernating(@Nullable Hibernation next) {
-    return new ClusterRecord(
-        bootstrapped,
-        clusterId,
-        lastSerial,
-        change,
-        lastReplacement,
-        lastFailedMove,
-        lastChangeId,
-        origin,
-        lastSeen,
-        next,
-        access,
-        accounts);
-  }
-
-  public ClusterRecord keeping(AccessRecord next) {
-    return new ClusterRecord(
-        bootstrapped,
-        clusterId,
-        lastSerial,
-        change,
-        lastReplacement,
-        lastFailedMove,
-        lastChangeId,
-        origin,
-        lastSeen,
-        hibernation,
-        next,
-        accounts);
+    return withChange(null);
   }
 
   /// The record with this access, unless it has one.
   public ClusterRecord keepingAtFirst(AccessRecord first) {
-    return access == null ? keeping(first) : this;
-  }
-
-  public ClusterRecord withAccounts(@Nullable AccountsRecord next) {
-    return new ClusterRecord(
-        bootstrapped,
-        clusterId,
-        lastSerial,
-        change,
-        lastReplacement,
-        lastFailedMove,
-        lastChangeId,
-        origin,
-        lastSeen,
-        hibernation,
-        access,
-        next);
+    return access == null ? withAccess(first) : this;
   }
 
   public ClusterRecord restoring(RestoreRecord restore) {
-    return with(
+    return withOrigin(
         new DataOrigin(
             restore,
             origin.recovery(),
@@ -289,7 +142,7 @@ public record ClusterRecord(
   }
 
   public ClusterRecord recovering(@Nullable RecoveryRecord recovery) {
-    return with(
+    return withOrigin(
         new DataOrigin(
             origin.restore(),
             recovery,
@@ -300,27 +153,11 @@ public record ClusterRecord(
   }
 
   public ClusterRecord recovered(RecoveryRecord recovery) {
-    return with(
+    return withOrigin(
         new DataOrigin(origin.restore(), null, recovery, null, origin.fenced(), origin.source()));
   }
 
   public ClusterRecord withSource(@Nullable SourceRecord source) {
-    return with(origin.withSource(source));
-  }
-
-  public ClusterRecord with(DataOrigin next) {
-    return new ClusterRecord(
-        bootstrapped,
-        clusterId,
-        lastSerial,
-        change,
-        lastReplacement,
-        lastFailedMove,
-        lastChangeId,
-        next,
-        lastSeen,
-        hibernation,
-        access,
-        accounts);
+    return withOrigin(origin.withSource(source));
   }
 }

@@ -3,6 +3,7 @@ package io.kvorum.operator.model;
 import io.kvorum.crds.OperationType;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.RunPhase;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 ///   null while it is queued
 /// @param confirmedClusterId the cluster ID that a recovery names; empty for the other types
 /// @param clusterGeneration the spec that a rollout is for; 0 for the other types
+@RecordBuilder
 public record OperationRequest(
     String name,
     String uid,
@@ -22,7 +24,8 @@ public record OperationRequest(
     Progress progress,
     @Nullable Instant startedAt,
     String confirmedClusterId,
-    long clusterGeneration) {
+    long clusterGeneration)
+    implements OperationRequestBuilder.With {
 
   /// Invariant: a request only moves down this list, and the last two are final.
   public enum Phase {
@@ -79,15 +82,7 @@ public record OperationRequest(
 
   /// The request after this progress was saved.
   public OperationRequest at(Progress next, Instant now) {
-    return new OperationRequest(
-        name,
-        uid,
-        type,
-        member,
-        next,
-        progress.isStartedBy(next) ? now : startedAt,
-        confirmedClusterId,
-        clusterGeneration);
+    return withProgress(next).withStartedAt(progress.isStartedBy(next) ? now : startedAt);
   }
 
   public boolean runs() {

@@ -2,6 +2,7 @@ package io.kvorum.operator.model;
 
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.RestoredData;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// @param inPlace whether it is a restore in place. That copies while the old members serve, and
 ///   stops them afterwards. Its `survivor` is the last of them to lead, or empty.
 /// @param failure why the recovery is undone; null in the other stages
+@RecordBuilder
 public record RecoveryRecord(
     String requestUid,
     String survivor,
@@ -27,7 +29,8 @@ public record RecoveryRecord(
     @Nullable RestoredData data,
     long highestRevision,
     @Nullable Finding failure,
-    boolean inPlace) {
+    boolean inPlace)
+    implements RecoveryRecordBuilder.With {
 
   /// The stages, in order. `UNDOING` can follow each of the first three, and ends the recovery.
   public enum Stage {
@@ -58,47 +61,20 @@ public record RecoveryRecord(
   }
 
   public RecoveryRecord at(Stage next) {
-    return with(next, data, highestRevision, failure);
+    return withStage(next);
   }
 
   public RecoveryRecord copied(RestoredData kept, long seen) {
-    return with(
-        inPlace ? Stage.STOPPING : Stage.STARTING, kept, Math.max(highestRevision, seen), null);
-  }
-
-  public RecoveryRecord ledBy(String leader) {
-    return new RecoveryRecord(
-        requestUid,
-        leader,
-        formerClusterId,
-        member,
-        peerUrl,
-        shortfall,
-        stage,
-        data,
-        highestRevision,
-        failure,
-        inPlace);
+    return with()
+        .stage(inPlace ? Stage.STOPPING : Stage.STARTING)
+        .data(kept)
+        .highestRevision(Math.max(highestRevision, seen))
+        .failure(null)
+        .build();
   }
 
   public RecoveryRecord undone(Finding why) {
-    return with(Stage.UNDOING, data, highestRevision, why);
-  }
-
-  private RecoveryRecord with(
-      Stage next, @Nullable RestoredData kept, long seen, @Nullable Finding why) {
-    return new RecoveryRecord(
-        requestUid,
-        survivor,
-        formerClusterId,
-        member,
-        peerUrl,
-        shortfall,
-        next,
-        kept,
-        seen,
-        why,
-        inPlace);
+    return withStage(Stage.UNDOING).withFailure(why);
   }
 
   /// What was kept, and what may be lost.

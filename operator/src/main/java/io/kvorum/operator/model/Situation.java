@@ -678,7 +678,7 @@ public final class Situation {
   /// The record of a bootstrapped cluster. If the record was lost, it also skips the serials that
   /// are already in use.
   public ClusterRecord formed(@Nullable String id) {
-    return clusterRecord().formed(id).allocate(nextSerial() - 1);
+    return clusterRecord().formed(id).withLastSerial(nextSerial() - 1);
   }
 
   /// The next serial, above all that appear in the record, the members, the member list or

@@ -2,6 +2,7 @@ package io.kvorum.operator.model;
 
 import io.kvorum.crds.MemberPhase;
 import io.kvorum.crds.RemovalCause;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// ran, or empty. `otherData` is the last result of [DataSafety#holdsOtherData]. `removalCause` is
 /// written before the operator removes the member, and cleared if it stays after all. So a member
 /// that has left without one counts as removed by somebody else.
+@RecordBuilder
 public record StoreMemberRecord(
     MemberPhase phase,
     String peerUrl,
@@ -24,7 +26,8 @@ public record StoreMemberRecord(
     @Nullable Outage outage,
     String reason,
     boolean otherData,
-    @Nullable RemovalCause removalCause) {
+    @Nullable RemovalCause removalCause)
+    implements StoreMemberRecordBuilder.With {
 
   public StoreMemberRecord(
       MemberPhase phase,
@@ -35,16 +38,6 @@ public record StoreMemberRecord(
       @Nullable Outage outage,
       String reason) {
     this(phase, peerUrl, memberId, volumeUid, node, outage, reason, false, null);
-  }
-
-  public StoreMemberRecord withOtherData(boolean holds) {
-    return new StoreMemberRecord(
-        phase, peerUrl, memberId, volumeUid, node, outage, reason, holds, removalCause);
-  }
-
-  public StoreMemberRecord withRemovalCause(@Nullable RemovalCause cause) {
-    return new StoreMemberRecord(
-        phase, peerUrl, memberId, volumeUid, node, outage, reason, otherData, cause);
   }
 
   public static StoreMemberRecord joining(String peerUrl) {

@@ -126,7 +126,7 @@ public final class RecoveryRules {
         .map(name ->
             new Step.UpdateClusterState(
                 s.formed(s.observed().clusterId())
-                    .allocate(s.naming().serial(name).orElseThrow())
+                    .withLastSerial(s.naming().serial(name).orElseThrow())
                     .recovering(
                         new RecoveryRecord(
                             "",
@@ -266,7 +266,7 @@ public final class RecoveryRules {
             inPlace);
     return new Step.UpdateClusterState(
         s.clusterRecord()
-            .allocate(serial)
+            .withLastSerial(serial)
             .begin(change, s.observed().now(), reason)
             .recovering(recovery),
         change.type().text() + " begins with the new member " + name + ": " + reason);
@@ -343,7 +343,7 @@ public final class RecoveryRules {
     }
     // The leader has every acknowledged write, and keeps the lead if it is the last to stop.
     if (recovery.inPlace() && !leader(s).isEmpty() && !leader(s).equals(recovery.survivor())) {
-      return save(s, recovery.ledBy(leader(s)), leader(s) + " is the last leader");
+      return save(s, recovery.withSurvivor(leader(s)), leader(s) + " is the last leader");
     }
     boolean othersRun =
         s.observed().members().stream()

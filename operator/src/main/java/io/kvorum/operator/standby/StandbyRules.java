@@ -66,7 +66,7 @@ public final class StandbyRules {
         ? Stream.empty()
         : Stream.of(
             new Step.UpdateClusterState(
-                s.clusterRecord().with(s.origin().withFence(fenced)),
+                s.clusterRecord().withOrigin(s.origin().withFence(fenced)),
                 fenced ? "a cut-over has fenced this cluster" : "the fence is lifted"));
   }
 
@@ -79,7 +79,7 @@ public final class StandbyRules {
             && (stage != ImportStage.OPEN || s.standby().isExpected(s.origin()))
         ? Stream.of(
             new Step.UpdateClusterState(
-                s.clusterRecord().with(s.origin().at(stage)),
+                s.clusterRecord().withOrigin(s.origin().at(stage)),
                 stage == ImportStage.STANDBY
                     ? "the cluster is a standby"
                     : "the cluster takes writes"))

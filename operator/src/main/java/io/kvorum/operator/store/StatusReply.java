@@ -4,6 +4,7 @@ import io.kvorum.operator.model.MemberHealth.Hash;
 import io.kvorum.operator.model.MemberHealth.IncompatiblePeer;
 import io.kvorum.operator.model.SpaceUsage;
 import io.kvorum.operator.model.StoreAlarm;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.Map;
 
@@ -13,6 +14,7 @@ import java.util.Map;
 /// `snapshotPercents` has the progress of the members that fetch a snapshot from it, by their IDs.
 /// `stateId` differs after a restart or an installed snapshot, and is empty for upstream etcd.
 /// `closed` is whether it rejects all clients until its accounts are set up.
+@RecordBuilder
 public record StatusReply(
     String clusterId,
     String memberId,
@@ -29,44 +31,13 @@ public record StatusReply(
     String degradation,
     boolean closed,
     Map<String, Integer> snapshotPercents,
-    List<IncompatiblePeer> incompatiblePeers) {
+    List<IncompatiblePeer> incompatiblePeers)
+    implements StatusReplyBuilder.With {
   public StatusReply with(SpaceUsage otherSpace, Hash otherHash) {
-    return new StatusReply(
-        clusterId,
-        memberId,
-        leader,
-        learner,
-        version,
-        featureLevel,
-        throttlingMillicores,
-        otherSpace,
-        alarms,
-        revision,
-        stateId,
-        otherHash,
-        degradation,
-        closed,
-        snapshotPercents,
-        incompatiblePeers);
+    return withSpace(otherSpace).withDataHash(otherHash);
   }
 
   public StatusReply withoutLeader() {
-    return new StatusReply(
-        clusterId,
-        memberId,
-        "",
-        learner,
-        version,
-        featureLevel,
-        throttlingMillicores,
-        space,
-        alarms,
-        revision,
-        stateId,
-        dataHash,
-        degradation,
-        closed,
-        snapshotPercents,
-        incompatiblePeers);
+    return withLeader("");
   }
 }

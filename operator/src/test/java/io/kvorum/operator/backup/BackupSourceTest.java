@@ -40,7 +40,7 @@ final class BackupSourceTest {
   @Test
   void hibernation_doesNotCount_onceTheClusterIsScaledUp() {
     ClusterRecord waking =
-        ClusterRecord.NONE.hibernating(new ClusterRecord.Hibernation(Instant.EPOCH, 7L, false));
+        ClusterRecord.NONE.withHibernation(new ClusterRecord.Hibernation(Instant.EPOCH, 7L, false));
 
     assertThat(source(waking).awaitingBackup()).isEmpty();
   }

@@ -214,7 +214,7 @@ final class SchedulePlannerTest {
 
   private static void hibernate(ScheduleSimulation world) {
     world.clusterRecord =
-        ClusterRecord.NONE.hibernating(
+        ClusterRecord.NONE.withHibernation(
             new ClusterRecord.Hibernation(world.now, world.revision, false));
   }
 

@@ -57,7 +57,7 @@ final class AccessRulesTest {
   }
 
   private ClusterSettings form(String fields) {
-    record = record.keeping(settings(fields).access().firstRecord()).formed("c1");
+    record = record.withAccess(settings(fields).access().firstRecord()).formed("c1");
     return settings(fields);
   }
 
@@ -106,7 +106,7 @@ final class AccessRulesTest {
   void correctedSource_decidesAgain_untilTheClusterIsFormed(String first, String corrected) {
     record =
         record
-            .keeping(settings(first).access().firstRecord())
+            .withAccess(settings(first).access().firstRecord())
             .withSource(SourceRecord.of("a", SourceRecord.Verdict.RESTORED, "", Instant.EPOCH));
 
     assertThat(apply(corrected)).isEqualTo(stated(corrected));
@@ -121,7 +121,7 @@ final class AccessRulesTest {
     cluster.setStatus(Serialization.unmarshal("{\"clusterID\": \"c1\"}", StoreClusterStatus.class));
     record =
         record
-            .keeping(settings("").access().firstRecord())
+            .withAccess(settings("").access().firstRecord())
             .withSource(SourceRecord.of("a", SourceRecord.Verdict.RESTORED, "", Instant.EPOCH));
 
     assertThat(KeptAccess.of(cluster, record, List.of(), List.of())).isEqualTo(stated(""));
@@ -221,7 +221,7 @@ final class AccessRulesTest {
 
   @Test
   void halfFormedClusterOfTheLastRelease_staysOpen_andLearnsOfItsPasswords() {
-    record = ClusterRecord.NONE.allocate(1);
+    record = ClusterRecord.NONE.withLastSerial(1);
 
     assertThat(apply("auth: {}")).isEqualTo(stated(tls("source: None") + ", auth: {}"));
     assertThat(warnings("auth: {}")).contains("passwords", "{source: Operator}", "{source: None}");

@@ -337,7 +337,7 @@ final class CutOverSimulationTest {
   void unrecordedStandby_fencesNothing() {
     FakeKubernetes kubernetes = sim.world.kubernetes;
     kubernetes.clusterRecord =
-        kubernetes.clusterRecord.with(
+        kubernetes.clusterRecord.withOrigin(
             new DataOrigin(sim.observe().origin().restore(), null, null, null, false, null));
     sim.world.forbidden = Step.UpdateClusterState.class::isInstance;
     String name = sim.cutOver(Fence.ALARM, true);

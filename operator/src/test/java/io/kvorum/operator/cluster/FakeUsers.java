@@ -529,7 +529,7 @@ public final class FakeUsers {
     enabled = backup.enabled();
     decided = enabled && bugs.contains(Bug.RESTORED_STORE_IS_OPEN);
     tenantsWereApplied = false;
-    record = record.formed("restored" + ++serial).with(RESTORED);
+    record = record.formed("restored" + ++serial).withOrigin(RESTORED);
     named.clear();
     podAwaitsAuth = true;
     hasPods = true;

@@ -212,7 +212,7 @@ final class ObserverTest {
         Demo.state(
             ClusterRecord.NONE
                 .formed("a1")
-                .seeing(new ClusterRecord.LastSeen(3, true, null, List.of(), Map.of(), 8))
+                .withLastSeen(new ClusterRecord.LastSeen(3, true, null, List.of(), Map.of(), 8))
                 .recovering(recovery)));
     String pods = "/api/v1/namespaces/default/pods?labelSelector=";
     has(
@@ -507,7 +507,7 @@ final class ObserverTest {
     var observer = new StandbyObserver(client, new Caches(), Clock.systemUTC());
     var cluster =
         new StandbyObserver.Cluster(
-            ClusterRecord.NONE.with(DataOrigin.NONE.at(DataOrigin.ImportStage.OPEN)),
+            ClusterRecord.NONE.withOrigin(DataOrigin.NONE.at(DataOrigin.ImportStage.OPEN)),
             List.of(),
             Map.of(),
             "",

@@ -676,7 +676,7 @@ final class RecoveryScenario {
     kubernetes.clusterRecord =
         kubernetes
             .clusterRecord
-            .with(DataOrigin.NONE)
+            .withOrigin(DataOrigin.NONE)
             .recovering(last.at(RecoveryRecord.Stage.COPYING));
     kubernetes.stateVersion++;
     faults.awaitHealthyVoters(faults::isDone);

@@ -257,7 +257,7 @@ final class RecoverySimulationTest {
 
   private static Step forgetsRestore(DesiredState desired, ObservedState o) {
     ClusterRecord r = o.clusterRecord();
-    ClusterRecord forgot = r.with(DataOrigin.NONE);
+    ClusterRecord forgot = r.withOrigin(DataOrigin.NONE);
     return sound(
         desired,
         desired.restore() == null

@@ -120,7 +120,7 @@ final class SpaceProblemsTest {
         cluster,
         Demo.settings("replicas: 1, storage: {size: 200Mi}, " + spec),
         Demo.observed(
-            ClusterRecord.NONE.formed("c1").allocate(1),
+            ClusterRecord.NONE.formed("c1").withLastSerial(1),
             List.of(StatusBuilderTest.voter(up)),
             new ReadResult.Known<>(List.of(new MemberListEntry("1", "demo-1", "", false, up))),
             CertificateState.NONE),

@@ -72,7 +72,7 @@ final class StatusBuilderTest {
     PodState pod = pod(0, Problem.NONE);
 
     StoreClusterStatus status =
-        ofVoters(ClusterRecord.NONE.formed("c1").allocate(2), List.of(pod, pod, pod));
+        ofVoters(ClusterRecord.NONE.formed("c1").withLastSerial(2), List.of(pod, pod, pod));
 
     assertThat(status.failuresTolerated()).isZero();
     assertThat(condition(ConditionType.SPREAD, status))
@@ -535,7 +535,7 @@ final class StatusBuilderTest {
         Demo.cluster(""),
         SETTINGS,
         Demo.observed(
-            ClusterRecord.NONE.formed("c1").allocate(2), members, list, CertificateState.NONE),
+            ClusterRecord.NONE.formed("c1").withLastSerial(2), members, list, CertificateState.NONE),
         details,
         new StepResult(decision, new StepOutcome.Nothing(), accessDenied, null, List.of()));
   }
