@@ -108,12 +108,15 @@ final class Pace {
     return new Pause(untilDue(now, length, outcome), poll);
   }
 
+  /// The words of a wait do not count, because they may tell its progress.
   private Duration unchanged(ObservedState observed, Step step) {
     refusedSince = null;
     List<?> seen =
         List.of(
-            step,
+            step.action(),
             observed.generation(),
+            observed.clusterRecord(),
+            observed.recovery().job().getClass(),
             observed.members().stream()
                 .map(member -> List.of(member.pod(), member.answers(), member.seesLeader()))
                 .toList());

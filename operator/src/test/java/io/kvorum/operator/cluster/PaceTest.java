@@ -4,8 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Pod;
 import io.kvorum.crds.Health;
+import io.kvorum.operator.Demo;
+import io.kvorum.operator.model.CertificateState;
+import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Step;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -149,6 +155,21 @@ final class PaceTest {
     assertThat(cluster.passes).isBetween(15, 22);
     List<String> lists = cluster.requests.stream().filter(line -> line.endsWith(" LIST")).toList();
     assertThat(lists).hasSizeBetween(1, 5).allMatch(line -> line.contains("/events"));
+  }
+
+  @Test
+  void waitThatTellsItsProgress_backsOffToo() {
+    var pace = new Pace();
+    var lengths = new ArrayList<Duration>();
+
+    for (int percent = 0; percent < 3; percent++) {
+      ObservedState observed =
+          Demo.observed(CertificateState.NONE).at(Instant.ofEpochSecond(20L * percent));
+      var s = new Situation(Demo.settings("").desired(), observed);
+      lengths.add(pace.atRest(s, new Step.Wait(percent + "%"), TEN_MINUTES, _ -> "").length());
+    }
+
+    assertThat(lengths).map(Duration::toMillis).containsExactly(500L, 5_000L, 10_000L);
   }
 
   @Test
