@@ -2,6 +2,7 @@ package io.kvorum.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.kvorum.crds.Health;
 import io.kvorum.operator.Demo;
@@ -152,6 +153,7 @@ final class PaceTest {
 
     cluster.runFor(Duration.ofMinutes(5));
 
+    assertThat(cluster.status().conditions()).map(Condition::getReason).contains("Unschedulable");
     assertThat(cluster.passes).isBetween(15, 22);
     List<String> lists = cluster.requests.stream().filter(line -> line.endsWith(" LIST")).toList();
     assertThat(lists).hasSizeBetween(1, 5).allMatch(line -> line.contains("/events"));
