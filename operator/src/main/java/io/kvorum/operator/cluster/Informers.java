@@ -180,8 +180,8 @@ public final class Informers implements ClusterCaches {
         context);
   }
 
-  /// A change of a Node triggers the clusters that have a Pod there. The others see it in their next
-  /// pass, because nodes come and go all the time.
+  /// A change of a Node triggers the clusters that have a Pod there. The others see it in their
+  /// next pass, because nodes come and go all the time.
   private WatchedSource<Node, StoreCluster> nodes(EventSourceContext<StoreCluster> context) {
     return new WatchedSource<>(
         InformerEventSourceConfiguration.from(Node.class, StoreCluster.class)
