@@ -4,9 +4,11 @@ import static io.kvorum.suite.kubernetes.ClusterFixture.SETTLES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.suite.charts.Chart;
+import io.kvorum.suite.members.Readers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,20 +19,39 @@ import org.junit.jupiter.api.io.TempDir;
 final class ProductionDefaultsIT {
 
   private static final long DEFAULT_MEMORY_BYTES = 1L << 30;
+  private static final String WARMS_UP = "warming up while other members take a heavy load";
 
   @Test
-  void cluster_warmsUp_replacesItsLeader_andIsBackedUp(@TempDir Path directory) throws Exception {
+  void cluster_warmsUpOnlyUnderLoad_replacesItsLeader_andIsBackedUp(@TempDir Path directory)
+      throws Exception {
     try (var kubernetes =
         LocalKubernetes.start(
             directory.resolve("state"), up -> up.with("--no-operator").asShipped())) {
       Chart.OPERATOR.install(kubernetes.kubeconfig(), "{}", "--wait");
       String manifest = Chart.CLUSTER.render("spec: {tls: {client: {source: None}}}");
       try (var cluster = new ClusterFixture(kubernetes, "demo", 3, manifest)) {
-        cluster.act("lose the leader", 3, () -> cluster.deletePodAndVolume(cluster.leader()));
+        List<String> first = cluster.members();
+        for (String member : first) {
+          assertThat(awaitEndOfWarmUp(kubernetes, member)).doesNotContain(WARMS_UP);
+        }
+        String leader = cluster.leader();
+        String busy = first.stream().filter(each -> !each.equals(leader)).findFirst().orElseThrow();
+        try (var _ = new Readers(kubernetes.endpoint(kubernetes.pod(busy)))) {
+          cluster.act("lose the leader", 3, () -> cluster.deletePodAndVolume(leader));
+          String successor =
+              cluster.members().stream()
+                  .filter(each -> !first.contains(each))
+                  .findFirst()
+                  .orElseThrow();
+          // A warm-up that fails ends too, with the error as its reason.
+          assertThat(awaitEndOfWarmUp(kubernetes, successor))
+              .contains(WARMS_UP)
+              .containsPattern(
+                  "ended the warm-up.*(the code is compiled|the time is over|no warm member)");
+        }
         cluster.act("back up", 3, () -> backUp(kubernetes));
         cluster.checkHistory();
         for (String member : cluster.members()) {
-          assertWarmedUp(kubernetes, member);
           assertRunsAsShipped(kubernetes, member);
         }
       }
@@ -47,15 +68,13 @@ final class ProductionDefaultsIT {
             backup -> backup.at("/status/phase").asText().equals("Succeeded"));
   }
 
-  /// A warm-up that fails ends too, with the error as its reason.
-  private static void assertWarmedUp(Kubernetes kubernetes, String member) {
+  /// Returns the member's log, once it has decided against a warm-up or finished it.
+  private static String awaitEndOfWarmUp(Kubernetes kubernetes, String member) {
     Kubernetes.await(
-        member + " has warmed up",
+        member + " has ended its warm-up",
         SETTLES,
         () -> kubernetes.kubectl("logs", member).contains("ended the warm-up"));
-    assertThat(kubernetes.kubectl("logs", member))
-        .containsPattern(
-            "ended the warm-up.*(the code is compiled|the time is over|clients have come|no warm member)");
+    return kubernetes.kubectl("logs", member);
   }
 
   private static void assertRunsAsShipped(Kubernetes kubernetes, String member) throws IOException {

@@ -2,19 +2,11 @@ package io.kvorum.suite.members;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
-import io.grpc.ManagedChannel;
-import io.grpc.ManagedChannelBuilder;
-import io.grpc.StatusRuntimeException;
-import io.kvorum.node.proto.etcd.KVGrpc;
-import io.kvorum.node.proto.etcd.RangeRequest;
-import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Http;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +17,9 @@ import org.junit.jupiter.api.io.TempDir;
 final class WarmUpIT {
   private static final Duration BOUND = Duration.ofMinutes(3);
   private static final String NEEDLESS = "no warm member has a heavy load";
+
+  /// A busy machine may not reach the real threshold, which `ClientLoadTest` checks.
+  private static final String ANY_LOAD_IS_HEAVY = "-Dkvorum.heavy-load=1";
 
   @TempDir private Path directory;
 
@@ -40,7 +35,7 @@ final class WarmUpIT {
       }
 
       MemberProcess follower = cluster.member(2);
-      try (var _ = new Readers(cluster.member(0))) {
+      try (var _ = new Readers(cluster.member(0).endpoint())) {
         restart(cluster, follower, options, "1m");
         assertThat(page(follower, "/readyz").body()).contains("[-]warmed_up failed");
         assertThat(awaitEnd(follower))
@@ -60,51 +55,10 @@ final class WarmUpIT {
   @Test
   void memberWithLittleMemory_isReadyAtOnce_evenUnderLoad() throws Exception {
     try (var cluster = MemberCluster.plain(Product.KVORUM, directory, 3, false).start();
-        var _ = new Readers(cluster.member(0))) {
+        var _ = new Readers(cluster.member(0).endpoint())) {
       restart(cluster, cluster.member(2), "-Xmx256m", "1h");
 
       assertThat(page(cluster.member(2), "/readyz").body()).doesNotContain("[-]warmed_up failed");
-    }
-  }
-
-  /// Clients that read from one member as fast as they can. It is warm when they are constructed.
-  private static final class Readers implements AutoCloseable {
-    private static final int THREADS = 16;
-    private static final int READS_UNTIL_WARM = 12_000;
-
-    private final ManagedChannel channel;
-    private final AtomicLong reads = new AtomicLong();
-
-    Readers(MemberProcess member) {
-      channel = ManagedChannelBuilder.forTarget(member.endpoint()).usePlaintext().build();
-      for (int i = 0; i < THREADS; i++) {
-        Thread.ofVirtual().start(this::read);
-      }
-      Await.until("the member is warm", BOUND, () -> reads.get() >= READS_UNTIL_WARM);
-    }
-
-    /// A serializable read goes on while the members change their leader.
-    private void read() {
-      var request =
-          RangeRequest.newBuilder()
-              .setKey(ByteString.copyFromUtf8("k"))
-              .setSerializable(true)
-              .build();
-      try {
-        while (true) {
-          var _ = KVGrpc.newBlockingStub(channel).range(request);
-          reads.incrementAndGet();
-        }
-      } catch (StatusRuntimeException e) {
-        if (!channel.isShutdown()) {
-          throw e;
-        }
-      }
-    }
-
-    @Override
-    public void close() {
-      channel.shutdownNow();
     }
   }
 
@@ -133,7 +87,7 @@ final class WarmUpIT {
     member.start(
         member
             .launch()
-            .environment("KVORUM_JAVA_OPTS", javaOptions)
+            .environment("KVORUM_JAVA_OPTS", ANY_LOAD_IS_HEAVY + " " + javaOptions)
             .with(member.flags("--", true, cluster.initialCluster(), "new").toArray(String[]::new))
             .with("--warm-up=" + limit));
   }

@@ -59,6 +59,8 @@ final class WarmUp implements AutoCloseable {
 
   private static final long POLL_MILLIS = 50;
   private static final String NEEDLESS = "no warm member has a heavy load";
+  private static final String COMPILED = "the code is compiled";
+  private static final String TIME_IS_OVER = "the time is over";
   private static final long REAL_CALLS_PER_SECOND = 100;
   private static final InetAddress HOST = InetAddress.ofLiteral("127.0.0.1");
   private static final int CLIENTS = 4;
@@ -89,7 +91,7 @@ final class WarmUp implements AutoCloseable {
       var _ =
           warmUp
               .end
-              .completeOnTimeout("the time is over", limit.toMillis(), TimeUnit.MILLISECONDS)
+              .completeOnTimeout(TIME_IS_OVER, limit.toMillis(), TimeUnit.MILLISECONDS)
               .thenRun(member.counters().warmingUp::decrement);
       warmUp.thread.start();
     }
@@ -100,6 +102,7 @@ final class WarmUp implements AutoCloseable {
     long began = System.nanoTime();
     awaitLoad();
     if (!end.isDone()) {
+      LOG.info("warming up while other members take a heavy load; /readyz fails until that ends");
       exercise();
     }
     isQuiet = false;
@@ -147,7 +150,7 @@ final class WarmUp implements AutoCloseable {
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
       Thread cluster = spawn(() -> runWarmUp(directory));
       awaitCompilers();
-      if (!end.join().equals(NEEDLESS)) {
+      if (List.of(COMPILED, TIME_IS_OVER).contains(end.join())) {
         member.counters().load.warmedUp();
       }
       cluster.join();
@@ -169,7 +172,7 @@ final class WarmUp implements AutoCloseable {
         end.complete(NEEDLESS);
       } else if (rounds.sum() >= MIN_ROUNDS
           && compilers.getTotalCompilationTime() - millis < QUIET_MILLIS) {
-        end.complete("the code is compiled");
+        end.complete(COMPILED);
       }
     }
   }
