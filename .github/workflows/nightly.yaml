@@ -22,8 +22,9 @@ jobs:
           - {name: kubernetes, arguments: "--soak kubernetes -- '-Dit.test=*IT,!YearIT,!PlatformDayIT,!PlatformStepsIT,!GuidesIT'", minutes: 360}
           - {name: guides, arguments: "--soak 'GuidesIT#all*+migration'", minutes: 120}
           - {name: year, arguments: --soak YearIT, minutes: 210}
-          - {name: platform, arguments: --soak PlatformDayIT, minutes: 150}
-          - {name: newest Kubernetes, arguments: --soak --newest-kubernetes PlatformDayIT OperatorSmokeIT ApiIT, minutes: 180}
+          - {name: platform, arguments: "--soak 'PlatformDayIT#withClusterAutoscaler'", minutes: 150}
+          - {name: Karpenter, arguments: "--soak 'PlatformDayIT#withKarpenter'", minutes: 150}
+          - {name: newest Kubernetes, arguments: "--soak --newest-kubernetes 'PlatformDayIT#withKarpenter' OperatorSmokeIT ApiIT", minutes: 180}
           # This also starts the arm64 images. The launcher gets qemu-user-static for that.
           - {name: packaging, arguments: --soak packaging, minutes: 90}
           - {name: fuzz, arguments: --soak fuzz, minutes: 150}

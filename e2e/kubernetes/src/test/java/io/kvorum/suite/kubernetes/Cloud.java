@@ -3,7 +3,6 @@ package io.kvorum.suite.kubernetes;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.kvorum.testkit.Pacing;
-import io.kvorum.testkit.Program;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -14,8 +13,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /// The machines of a cloud, as nodes of the local Kubernetes. They belong to pools, stand in three
-/// zones, and take a while to start. Each has room for one member. Any thread may call it.
+/// zones, and take a while to start. Each has room for one member, unless its pool has large
+/// nodes. Any thread may call it.
 final class Cloud {
+  static final String HOSTNAME = "kubernetes.io/hostname";
   static final String POOL = "cloud.example/pool";
   static final String ZONE = "topology.kubernetes.io/zone";
   static final List<String> ZONES = List.of("a", "b", "c");
@@ -24,33 +25,41 @@ final class Cloud {
   static final Duration START_TIME =
       Duration.ofSeconds(Long.getLong("suite.platform.nodeSeconds", 90));
 
+  /// A drain asks again after this time.
+  private static final Duration BETWEEN_EVICTIONS = Duration.ofSeconds(2);
+
   /// Enough for a member with the default resources and for the operator, but not for two members.
   private static final long ROOM_BYTES = 1536L << 20;
+
+  /// A large node has room for this many members.
+  private static final int LARGE = 3;
 
   /// A machine, from its order until it is deleted.
   record Node(String name, String pool, String zone) {
     Map<String, String> labels() {
-      return Map.of("kubernetes.io/hostname", name, POOL, pool, ZONE, zone);
+      return Map.of(HOSTNAME, name, POOL, pool, ZONE, zone);
     }
   }
 
   private final LocalKubernetes kubernetes;
   private final Consumer<String> log;
-  private final long reservedBytes;
+  private final AutoscalerRules rules;
+  private final long memoryBytes;
   private final AtomicInteger serial = new AtomicInteger();
   private final List<Node> nodes = new CopyOnWriteArrayList<>();
   private final Map<Node, Long> startingUntilNanos = new ConcurrentHashMap<>();
-  private final Set<Node> cordoned = ConcurrentHashMap.newKeySet();
+  private final Set<Node> closed = ConcurrentHashMap.newKeySet();
+  private final Set<String> largePools = ConcurrentHashMap.newKeySet();
   private final Set<String> lostZones = ConcurrentHashMap.newKeySet();
 
   /// Takes over a Kubernetes with one node, which it deletes.
-  Cloud(LocalKubernetes kubernetes, Consumer<String> log) {
+  Cloud(LocalKubernetes kubernetes, AutoscalerRules rules, Consumer<String> log) {
+    this.rules = rules;
     this.kubernetes = kubernetes;
     this.log = log;
     kubernetes.kubectl("wait", "node/node-1", "--for=condition=Ready", "--timeout=1m");
     JsonNode memory = kubernetes.get("/api/v1/nodes/node-1").at("/status/allocatable/memory");
-    this.reservedBytes =
-        new Quantity(memory.asText()).getNumericalAmount().longValue() - ROOM_BYTES;
+    this.memoryBytes = new Quantity(memory.asText()).getNumericalAmount().longValue();
     kubernetes.kubectl("delete", "node", "node-1");
   }
 
@@ -65,11 +74,20 @@ final class Cloud {
 
   /// The nodes that take Pods, or will when they have started.
   List<Node> openNodes() {
-    return nodes.stream().filter(node -> !cordoned.contains(node) && works(node.zone())).toList();
+    return nodes.stream().filter(node -> !closed.contains(node) && works(node.zone())).toList();
   }
 
   boolean works(String zone) {
     return !lostZones.contains(zone);
+  }
+
+  boolean isStarting(Node node) {
+    return startingUntilNanos.containsKey(node);
+  }
+
+  /// Gives the pool's next nodes room for several members.
+  void useLargeNodes(String pool) {
+    largePools.add(pool);
   }
 
   /// Gives a pool a node in each zone, at once.
@@ -116,6 +134,7 @@ final class Cloud {
     if (startingUntilNanos.remove(node) == null) {
       return;
     }
+    long reservedBytes = memoryBytes - ROOM_BYTES * (largePools.contains(node.pool()) ? LARGE : 1);
     kubernetes.apply(
         """
         apiVersion: v1
@@ -136,36 +155,60 @@ final class Cloud {
     log.accept(node.name() + " has started");
   }
 
-  void cordon(Node node) {
-    cordoned.add(node);
-    kubernetes.kubectl("cordon", node.name());
+  /// Keeps new Pods off the node, as the platform does before a drain.
+  void close(Node node) {
+    closed.add(node);
+    switch (rules) {
+      case CLUSTER_AUTOSCALER -> kubernetes.kubectl("cordon", node.name());
+      case KARPENTER ->
+          kubernetes.kubectl(
+              "taint", "--overwrite", "node", node.name(), "karpenter.sh/disrupted:NoSchedule");
+    }
   }
 
   /// Evicts the node's Pods as their budgets allow. Fails if that takes longer than the bound.
   void drain(Node node, Duration bound) {
-    Program.Result result =
-        drainCommand(node)
-            .with("--timeout=" + bound.toSeconds() + "s")
-            .run(bound.plus(Kubernetes.COMMAND_BOUND));
-    if (result.exitCode() != 0) {
-      throw new AssertionError(
-          "%s is not drained after %d s: %s"
-              .formatted(
-                  node.name(), bound.toSeconds(), result.errors().lines().distinct().toList()));
-    }
+    close(node);
+    Kubernetes.await(node.name() + " is drained", bound, () -> evictPods(node));
     log.accept(node.name() + " is drained");
   }
 
-  private Program.Launch drainCommand(Node node) {
-    cordoned.add(node);
-    return kubernetes.launch("drain", node.name(), "--ignore-daemonsets", "--delete-emptydir-data");
+  /// Asks once for the eviction of each Pod, and returns whether none was left. `kubectl drain`
+  /// would cordon the node.
+  private boolean evictPods(Node node) {
+    List<JsonNode> pods =
+        kubernetes
+            .get("/api/v1/pods?fieldSelector=spec.nodeName=" + node.name())
+            .path("items")
+            .valueStream()
+            .map(pod -> pod.path("metadata"))
+            .filter(pod -> !pod.path("annotations").has("kubernetes.io/config.mirror"))
+            .toList();
+    for (JsonNode pod : pods) {
+      // The UID keeps it from evicting the member's next Pod, which has the same name.
+      kubernetes.tryKubectl(
+          """
+          {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": %s},
+           "deleteOptions": {"preconditions": {"uid": %s}}}
+          """
+              .formatted(pod.path("name"), pod.path("uid")),
+          "create",
+          "--filename=-",
+          "--raw=/api/v1/namespaces/%s/pods/%s/eviction"
+              .formatted(pod.path("namespace").asText(), pod.path("name").asText()));
+    }
+    if (!pods.isEmpty()) {
+      Pacing.pause(BETWEEN_EVICTIONS);
+    }
+    return pods.isEmpty();
   }
 
-  /// Takes a spot node back. It is drained during the notice, and goes whether or not that is done.
+  /// Takes a spot node back. Its Pods are evicted at the notice, and it goes whether or not they
+  /// have ended.
   void reclaim(Node node, Duration notice) {
-    try (Program _ = drainCommand(node).start()) {
-      Pacing.pause(notice);
-    }
+    close(node);
+    evictPods(node);
+    Pacing.pause(notice);
     delete(node);
   }
 

@@ -161,6 +161,15 @@ final class ClusterRelease implements AutoCloseable {
     return kubernetes.podsOf(name).stream().map(Kubernetes.Container::of).toList();
   }
 
+  /// The names of the members that serve.
+  List<String> members() {
+    return kubernetes.podsOf(name).stream()
+        .filter(Kubernetes::serves)
+        .map(pod -> pod.at("/metadata/name").asText())
+        .sorted()
+        .toList();
+  }
+
   String nodeOfLeader() {
     JsonNode leader = kubernetes.storeCluster(name).at("/status/leader");
     return kubernetes.container(leader.asText()).node();

@@ -44,6 +44,7 @@ final class PlatformDay implements AutoCloseable {
     SCALE_TO_5,
     SURGE_UPGRADE,
     BLUE_GREEN_UPGRADE,
+    EMPTY_POOL,
     NEW_POOL,
     SPOT_NODE,
     LOST_ZONE,
@@ -63,6 +64,7 @@ final class PlatformDay implements AutoCloseable {
           Step.WEBHOOK_OUTAGE,
           Step.SCALE_TO_1,
           Step.SCALE_TO_3,
+          Step.EMPTY_POOL,
           Step.NEW_POOL,
           Step.LOST_ZONE);
 
@@ -76,12 +78,15 @@ final class PlatformDay implements AutoCloseable {
   private int operatorUpgrades;
 
   /// Starts the platform, and installs the operator. There will be a cluster for each StorageClass.
-  PlatformDay(LocalKubernetes kubernetes, Journal journal, List<String> storageClasses) {
+  PlatformDay(
+      LocalKubernetes kubernetes,
+      Journal journal,
+      AutoscalerRules rules,
+      List<String> storageClasses) {
     this.kubernetes = kubernetes;
     this.journal = journal;
-    Consumer<String> log = line -> journal.progress("  " + line);
-    cloud = new Cloud(kubernetes, log);
-    autoscaler = new Autoscaler(kubernetes, cloud, log);
+    cloud = new Cloud(kubernetes, rules, line -> journal.progress("  " + line));
+    autoscaler = new Autoscaler(kubernetes, cloud, rules, journal);
     var disks = new ZonalDisks(kubernetes, cloud);
     cloud.provide(SYSTEM);
     Chart.OPERATOR.install(kubernetes.kubeconfig(), "{}", "--wait");
@@ -138,6 +143,7 @@ final class PlatformDay implements AutoCloseable {
       case SCALE_TO_5 -> inEachCluster(cluster -> cluster.scale(5));
       case SURGE_UPGRADE -> inEachCluster(this::upgradeBySurge);
       case BLUE_GREEN_UPGRADE -> inEachCluster(this::upgradeBlueGreen);
+      case EMPTY_POOL -> inEachCluster(this::moveToEmptyPool);
       case NEW_POOL -> inEachCluster(this::moveToNewPool);
       case SPOT_NODE -> inEachCluster(this::reclaimNodeOfLeader);
       case LOST_ZONE -> loseZoneOfOperator();
@@ -161,7 +167,7 @@ final class PlatformDay implements AutoCloseable {
     Supplier<Duration> left = () -> BLUE_GREEN_BOUND.minusNanos(System.nanoTime() - start);
     List<Node> blue = cloud.nodes(cluster.pool());
     cloud.add(cluster.pool(), blue.stream().map(Node::zone).toList());
-    blue.forEach(cloud::cordon);
+    blue.forEach(cloud::close);
     blue.forEach(node -> cloud.drain(node, left.get()));
     blue.forEach(cloud::delete);
     cluster.awaitHealthy(cloud, left.get());
@@ -178,9 +184,25 @@ final class PlatformDay implements AutoCloseable {
     old.forEach(cloud::delete);
   }
 
+  /// The first node of the pool could take all members, so each must ask for its own.
+  private void moveToEmptyPool(ClusterRelease cluster) {
+    List<Node> old = cloud.nodes(cluster.pool());
+    String pool = cluster.pool() + "-large";
+    cloud.useLargeNodes(pool);
+    cluster.moveTo(pool);
+    assertThat(cluster.containers().stream().map(Kubernetes.Container::node))
+        .as("the members' nodes")
+        .doesNotHaveDuplicates();
+    old.forEach(cloud::delete);
+  }
+
   private void reclaimNodeOfLeader(ClusterRelease cluster) {
+    List<String> before = cluster.members();
     cloud.reclaim(cloud.node(cluster.nodeOfLeader()), SPOT_NOTICE);
     cluster.awaitHealthy(cloud, REPAIR_BOUND);
+    if (cluster.name.equals(ZonalDisks.STORAGE_CLASS)) {
+      assertThat(cluster.members()).as("the members, whose volumes follow").isEqualTo(before);
+    }
   }
 
   /// The zone stays away until the clusters are whole without it.

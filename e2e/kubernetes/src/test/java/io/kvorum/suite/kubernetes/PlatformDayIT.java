@@ -17,26 +17,41 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("kubernetes")
 @Tag("nightly")
 final class PlatformDayIT {
+  @TempDir private Path directory;
 
   @Test
-  void day_needsNoPerson_andLosesNoWrite(@TempDir Path directory) throws Exception {
+  void withClusterAutoscaler() throws Exception {
+    liveDay(AutoscalerRules.CLUSTER_AUTOSCALER, "cluster-autoscaler");
+  }
+
+  @Test
+  void withKarpenter() throws Exception {
+    liveDay(AutoscalerRules.KARPENTER, "karpenter");
+  }
+
+  private void liveDay(AutoscalerRules rules, String name) throws Exception {
     List<Step> steps =
         listed("suite.platform.steps")
             .map(names -> names.stream().map(Step::valueOf).toList())
             .orElse(PlatformDay.WHOLE_DAY);
     List<String> storageClasses =
         listed("suite.platform.volumes").orElse(List.of("local", ZonalDisks.STORAGE_CLASS));
-    live(steps, storageClasses, directory, "platform-day");
+    live(rules, steps, storageClasses, directory, "platform-day/" + name);
   }
 
   /// Keeps the journal in the directory `name` of `target`.
-  static void live(List<Step> steps, List<String> storageClasses, Path directory, String name)
+  static void live(
+      AutoscalerRules rules,
+      List<Step> steps,
+      List<String> storageClasses,
+      Path directory,
+      String name)
       throws Exception {
     Path results = ProjectRoot.find().resolve("target").resolve(name);
     var journal = new Journal(results);
     try (var kubernetes =
             LocalKubernetes.start(directory.resolve("state"), "--no-operator", "--nodes=1");
-        var day = new PlatformDay(kubernetes, journal, storageClasses)) {
+        var day = new PlatformDay(kubernetes, journal, rules, storageClasses)) {
       day.live(steps);
     }
     assertThat(journal.findings()).as("the findings; see " + results).isEmpty();

@@ -1,5 +1,8 @@
 package io.kvorum.suite.kubernetes;
 
+import static io.kvorum.suite.kubernetes.AutoscalerRules.CLUSTER_AUTOSCALER;
+import static io.kvorum.suite.kubernetes.AutoscalerRules.KARPENTER;
+
 import io.kvorum.suite.kubernetes.PlatformDay.Step;
 import java.nio.file.Path;
 import java.util.List;
@@ -16,30 +19,40 @@ final class PlatformStepsIT {
 
   @Test
   void spotNode() throws Exception {
-    live("local", Step.INSTALL, Step.SPOT_NODE);
+    live(CLUSTER_AUTOSCALER, "local", Step.INSTALL, Step.SPOT_NODE);
+  }
+
+  @Test
+  void spotNodeWithKarpenter() throws Exception {
+    live(KARPENTER, ZonalDisks.STORAGE_CLASS, Step.SPOT_NODE);
+  }
+
+  @Test
+  void emptyPoolWithKarpenter() throws Exception {
+    live(KARPENTER, "local", Step.EMPTY_POOL);
   }
 
   @Test
   void surgeUpgrade() throws Exception {
-    live(ZonalDisks.STORAGE_CLASS, Step.SURGE_UPGRADE);
+    live(KARPENTER, ZonalDisks.STORAGE_CLASS, Step.SURGE_UPGRADE);
   }
 
   @Test
   void blueGreenUpgrade() throws Exception {
-    live("local", Step.BLUE_GREEN_UPGRADE);
+    live(CLUSTER_AUTOSCALER, "local", Step.BLUE_GREEN_UPGRADE);
   }
 
   @Test
   void newPoolAndLostZone() throws Exception {
-    live(ZonalDisks.STORAGE_CLASS, Step.NEW_POOL, Step.LOST_ZONE);
+    live(CLUSTER_AUTOSCALER, ZonalDisks.STORAGE_CLASS, Step.NEW_POOL, Step.LOST_ZONE);
   }
 
   @Test
   void outagesOfTheControlPlane() throws Exception {
-    live("local", Step.OPERATOR_UPGRADE, Step.WEBHOOK_OUTAGE);
+    live(CLUSTER_AUTOSCALER, "local", Step.OPERATOR_UPGRADE, Step.WEBHOOK_OUTAGE);
   }
 
-  private void live(String storageClass, Step... steps) throws Exception {
-    PlatformDayIT.live(List.of(steps), List.of(storageClass), directory, "platform-steps");
+  private void live(AutoscalerRules rules, String storageClass, Step... steps) throws Exception {
+    PlatformDayIT.live(rules, List.of(steps), List.of(storageClass), directory, "platform-steps");
   }
 }
