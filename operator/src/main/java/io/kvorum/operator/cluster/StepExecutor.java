@@ -37,6 +37,7 @@ import io.kvorum.operator.objects.ClusterObjects;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.MemberArguments;
+import io.kvorum.operator.objects.PodScheduling;
 import io.kvorum.operator.objects.PodTemplate;
 import io.kvorum.operator.recovery.RecoveryRules;
 import io.kvorum.operator.recovery.RecoverySteps;
@@ -277,6 +278,7 @@ public final class StepExecutor {
 
   private Pod pod(ClusterSettings used, ClusterView view, Step.CreatePod step) {
     Pod pod = ClusterObjects.pod(used, step);
+    PodScheduling.avoid(pod, step.avoided(), view.observed().members());
     var situation = new Situation(used.desired(), view.observed());
     DataOrigin.ImportStage stage = situation.importStage();
     if (used.hasAdminPort() && stage != DataOrigin.ImportStage.STANDBY) {

@@ -216,6 +216,7 @@ public final class MoveRules {
             .anyMatch(step -> step instanceof Step.CreateVolume || step instanceof Step.CreatePod);
     boolean isLate =
         !MembershipRules.mayBeBusy(s, next)
+            && !next.awaitsOrderedNode()
             && !s.operationIsYoungerThan(
                 next.has(PodState.Problem.UNSCHEDULABLE)
                     ? Move.NEW_NODE_LIMIT

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +35,10 @@ public final class NodeMapper {
   /// A cordon means nothing to a Pod that tolerates this.
   private static final Taint CORDON =
       new Taint("NoSchedule", "node.kubernetes.io/unschedulable", null, null);
+
+  /// Autoscalers set these taints instead of a cordon, before they drain a node.
+  private static final Set<String> OF_DRAIN =
+      Set.of("karpenter.sh/disrupted", "karpenter.sh/rebooting", "ToBeDeletedByClusterAutoscaler");
 
   /// Kubernetes sets the taints with this prefix while a node has some condition.
   private static final String OF_CONDITION = "node.kubernetes.io/";
@@ -49,15 +54,16 @@ public final class NodeMapper {
 
   private static NodeView view(Node node, PodSpec pod, Instant now) {
     boolean ready = PodMapper.isReady(node);
-    boolean cordoned =
-        node.getSpec() != null
-            && Boolean.TRUE.equals(node.getSpec().getUnschedulable())
-            && !isTolerated(CORDON, pod);
     List<String> taints = untoleratedTaints(node, pod);
+    boolean cordoned =
+        taints.stream().anyMatch(OF_DRAIN::contains)
+            || (node.getSpec() != null
+                && Boolean.TRUE.equals(node.getSpec().getUnschedulable())
+                && !isTolerated(CORDON, pod));
     boolean closed = cordoned || taints.stream().anyMatch(key -> key.startsWith(OF_CONDITION));
     boolean fits =
         isSelected(node, pod)
-            && taints.stream().allMatch(key -> key.startsWith(OF_CONDITION))
+            && taints.stream().allMatch(key -> key.startsWith(OF_CONDITION) || OF_DRAIN.contains(key))
             && isLargeEnough(node, pod);
     return new NodeView(
         PodMapper.label(node, PodTemplate.ZONE),

@@ -156,11 +156,13 @@ public final class RepairRules {
     return Optional.empty();
   }
 
-  /// Deletes a Pod that fits no node because it avoids the other members, once it need not.
+  /// Deletes a Pod that fits no node because it avoids the other members, once it need not. A
+  /// successor still waits for a node that is being started for it.
   private static Optional<Step> unrestrict(
       Situation s, ObservedMember member, PodState.Present pod) {
     return pod.problem() == PodState.Problem.UNSCHEDULABLE
             && pod.placement().restricted()
+            && (member.record().phase().votes() || !member.awaitsOrderedNode())
             && s.avoided(member).equals(Spread.Avoided.NOTHING)
         ? delete(member, pod, "it may now share a node with another member")
         : Optional.empty();

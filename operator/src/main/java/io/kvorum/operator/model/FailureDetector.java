@@ -195,7 +195,8 @@ public final class FailureDetector {
           Remedy.REPLACE_AFTER_DRAIN,
           member.node().isEmpty()
               ? "it returns when its node is uncordoned"
-              : "it returns after kubectl uncordon " + member.node());
+              : "it returns after kubectl uncordon %s, or on another node if its volume can follow"
+                  .formatted(member.node()));
     }
     return switch (member.pod()) {
       case PodState.Absent() ->

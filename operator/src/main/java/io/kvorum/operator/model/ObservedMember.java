@@ -30,6 +30,11 @@ public record ObservedMember(
     return pod instanceof PodState.Present there && there.problem() == problem;
   }
 
+  /// Whether an autoscaler is starting a node for its Pod.
+  public boolean awaitsOrderedNode() {
+    return pod instanceof PodState.Present there && there.placement().nodeOrdered();
+  }
+
   /// Whether its volume was made for another class or a larger size than the spec has now.
   public boolean hasOutdatedVolume() {
     return volume instanceof ReadResult.Known<VolumeState>(VolumeState.Present claim)

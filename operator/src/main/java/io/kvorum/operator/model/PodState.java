@@ -1,5 +1,6 @@
 package io.kvorum.operator.model;
 
+import java.time.Duration;
 import java.util.Locale;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -26,7 +27,26 @@ public sealed interface PodState {
       OptionalInt exitCode,
       Set<String> initialPeerUrls,
       Placement placement)
-      implements PodState {}
+      implements PodState {
+
+    public Present withOrderedNode() {
+      Placement at = placement;
+      return new Present(
+          uid,
+          terminating,
+          phase,
+          ready,
+          template,
+          role,
+          node,
+          problem,
+          restarts,
+          exitCode,
+          initialPeerUrls,
+          new Placement(
+              at.node, at.zone, at.restricted, at.cordons, at.narrowed, at.enlarged, true));
+    }
+  }
 
   /// Where the Pod runs. `node` and `zone` are empty if they are unknown.
   ///
@@ -34,14 +54,30 @@ public sealed interface PodState {
   /// @param cordons how many cordoned nodes the scheduler left out when it last rejected the Pod
   /// @param narrowed whether the spec rules out nodes that this Pod may have
   /// @param enlarged whether the spec requests more resources than this Pod has
+  /// @param nodeOrdered whether an autoscaler is starting a node for this Pod
   record Placement(
       String node,
       String zone,
       boolean restricted,
       int cordons,
       boolean narrowed,
-      boolean enlarged) {
+      boolean enlarged,
+      boolean nodeOrdered) {
     public static final Placement NONE = new Placement("", "", false, 0, false, false);
+
+    /// The longest wait for a node that an autoscaler has ordered. It may never come.
+    public static final Duration ORDER_LIMIT = Duration.ofMinutes(5);
+
+    /// What the Pod itself shows. Only Events tell of an ordered node.
+    public Placement(
+        String node,
+        String zone,
+        boolean restricted,
+        int cordons,
+        boolean narrowed,
+        boolean enlarged) {
+      this(node, zone, restricted, cordons, narrowed, enlarged, false);
+    }
   }
 
   /// The Pod's phase.

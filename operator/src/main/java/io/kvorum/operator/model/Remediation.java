@@ -17,6 +17,9 @@ public record Remediation(Situation s, ObservedMember member, MemberDiagnosis di
   /// node may also be gone, while the next drain waits for this member.
   private static final Duration UNSEEN_DRAIN_LIMIT = Duration.ofMinutes(15);
 
+  /// How long a voter's new Pod asks for a node of its own. An autoscaler answers in less.
+  private static final Duration OWN_NODE_LIMIT = Duration.ofSeconds(30);
+
   /// The time from which the operator replaces the member; empty if it does not plan to.
   ///
   /// `minTimeBetweenReplacements` applies because the load of one replacement can make other
@@ -38,6 +41,9 @@ public record Remediation(Situation s, ObservedMember member, MemberDiagnosis di
     Duration usualDelay =
         diagnosis.remedy() == Remedy.REPLACE_DAMAGED ? Duration.ZERO : policy.replaceAfter();
     Instant due = isDrained ? endOfDrain(outage) : outage.since().plus(usualDelay);
+    if (member.awaitsOrderedNode() && !s.isBeingReplaced(member.name())) {
+      due = Collections.max(List.of(due, outage.since().plus(PodState.Placement.ORDER_LIMIT)));
+    }
     // A member that still votes is replaced by a move, which is never urgent.
     boolean moves = member.isDegraded() && member.seesLeader();
     if (moves) {
@@ -111,6 +117,21 @@ public record Remediation(Situation s, ObservedMember member, MemberDiagnosis di
   private boolean mustLeave(ListedMember voter) {
     return Stream.of(Motive.values())
         .anyMatch(motive -> motive.isUrgent() && motive.appliesTo(s, voter));
+  }
+
+  /// For how much of its outage a voter does not join another on their node. If its Node was
+  /// deleted, it may get its next Pod only late in the outage, and that must still ask for a node.
+  Duration ownNodeLimit() {
+    DesiredState.FailurePolicy policy = s.desired().failurePolicy();
+    if (s.isDrained(member)) {
+      return policy.replaceAfterDrain();
+    }
+    if (member.awaitsOrderedNode()) {
+      return PodState.Placement.ORDER_LIMIT;
+    }
+    return hasLostItsNodeForGood()
+        ? Collections.min(List.of(policy.replaceAfter(), Move.NEW_NODE_LIMIT))
+        : OWN_NODE_LIMIT;
   }
 
   /// Whether the member is down only because its Pod has no place: its node is cordoned, deleted,

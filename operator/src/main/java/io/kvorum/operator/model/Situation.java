@@ -20,9 +20,6 @@ public final class Situation {
   /// How long a learner's Pod waits for a second learner, which the store may reject.
   private static final Duration SECOND_LEARNER_LIMIT = Duration.ofSeconds(30);
 
-  /// How long a voter's new Pod waits for a node of its own, unless its node is being drained.
-  private static final Duration OWN_NODE_LIMIT = Duration.ofSeconds(30);
-
   private final DesiredState desired;
   private final ObservedState observed;
   private final List<ListedMember> listedMembers;
@@ -438,8 +435,7 @@ public final class Situation {
       return Move.avoidedBy(this, member);
     }
     StoreMemberRecord.Outage outage = member.record().outage();
-    Duration limit =
-        isDrained(member) ? desired.failurePolicy().replaceAfterDrain() : OWN_NODE_LIMIT;
+    Duration limit = remediation(member).ownNodeLimit();
     Spread spread = spread();
     boolean waits =
         !member.node().isEmpty()

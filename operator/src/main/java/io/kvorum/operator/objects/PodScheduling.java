@@ -14,6 +14,7 @@ import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.api.model.TopologySpreadConstraint;
 import io.fabric8.kubernetes.api.model.TopologySpreadConstraintBuilder;
 import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Spread;
 import java.util.ArrayList;
@@ -27,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 
 /// What a member's Pod tells the scheduler, so that members do not fail together.
 public final class PodScheduling {
+  private static final String HOSTNAME = "kubernetes.io/hostname";
+  private static final String REQUIRED = "DoNotSchedule";
+
   private PodScheduling() {}
 
   /// Spreads members over zones as a soft constraint: a member in a crowded zone is better than
@@ -50,7 +54,7 @@ public final class PodScheduling {
         .addNewPreferredDuringSchedulingIgnoredDuringExecution()
         .withWeight(100)
         .withNewPodAffinityTerm()
-        .withTopologyKey("kubernetes.io/hostname")
+        .withTopologyKey(HOSTNAME)
         .withNewLabelSelector()
         .addToMatchLabels(Labels.CLUSTER, naming.cluster())
         .endLabelSelector()
@@ -72,11 +76,12 @@ public final class PodScheduling {
         .filter(Objects::nonNull)
         .forEach(selector ->
             selector.setMatchExpressions(
-                Stream.concat(
-                        selector.getMatchExpressions().stream(),
-                        Stream.of(
-                            new LabelSelectorRequirement(Labels.MEMBER, "NotIn", List.of(member))))
+                Stream.concat(selector.getMatchExpressions().stream(), Stream.of(except(member)))
                     .toList()));
+  }
+
+  private static LabelSelectorRequirement except(String member) {
+    return new LabelSelectorRequirement(Labels.MEMBER, "NotIn", List.of(member));
   }
 
   /// Replaces all that tells the scheduler where a Pod may go with a copy of the members' rules.
@@ -164,7 +169,8 @@ public final class PodScheduling {
                 });
   }
 
-  /// Admits only these of the nodes. A requirement on a field may have only one value.
+  /// Admits only these of the nodes, so no autoscaler adds one for the Pod. A requirement on a
+  /// field may have only one value.
   public static void requireOneOf(PodSpec pod, List<String> nodes) {
     var terms = new ArrayList<NodeSelectorTerm>();
     for (String node : nodes) {
@@ -184,11 +190,12 @@ public final class PodScheduling {
   }
 
   /// Removes the rules that relate a Pod to other Pods, and keeps what they demand of its node. A
-  /// required spread constraint admits only nodes that have its topology label.
+  /// required spread constraint admits only nodes that have its topology label. Every node has a
+  /// hostname, and Karpenter ignores a Pod that asks for one.
   public static void keepOnlyNodeRules(PodSpec pod) {
     List<NodeSelectorRequirement> labelled =
         pod.getTopologySpreadConstraints().stream()
-            .filter(spread -> "DoNotSchedule".equals(spread.getWhenUnsatisfiable()))
+            .filter(spread -> isRequired(spread) && !HOSTNAME.equals(spread.getTopologyKey()))
             .map(
                 spread -> new NodeSelectorRequirement(spread.getTopologyKey(), "Exists", List.of()))
             .toList();
@@ -222,12 +229,26 @@ public final class PodScheduling {
     pod.setAffinity(affinity);
   }
 
-  static void avoid(Pod pod, Spread.Avoided avoided) {
-    countAllNodes(pod.getSpec());
-    require(
-        pod.getSpec(),
-        notIn("metadata.name", avoided.nodes()),
-        notIn(PodTemplate.ZONE, avoided.zones()));
+  /// Keeps a member's new Pod out of the avoided zones, and away from the members on the avoided
+  /// nodes. It names no node, because Karpenter would then add none for the Pod.
+  public static void avoid(Pod pod, Spread.Avoided avoided, List<ObservedMember> members) {
+    if (avoided.equals(Spread.Avoided.NOTHING)) {
+      return;
+    }
+    List<String> others =
+        members.stream()
+            .filter(member -> avoided.nodes().contains(member.node()))
+            .map(ObservedMember::name)
+            .toList();
+    if (!others.isEmpty()) {
+      keepApart(pod, others);
+    }
+    if (!avoided.zones().isEmpty()) {
+      require(
+          pod.getSpec(),
+          List.of(),
+          List.of(new NodeSelectorRequirement(PodTemplate.ZONE, "NotIn", avoided.zones())));
+    }
     pod.getMetadata()
         .getAnnotations()
         .put(
@@ -236,29 +257,48 @@ public final class PodScheduling {
                 .collect(Collectors.joining(",")));
   }
 
-  /// A spread constraint counts no Pod on a node that the node affinity excludes. So a Pod that
-  /// avoids the other members' nodes would take all zones for empty.
+  /// Admits no node that runs one of these members. A required anti-affinity would also bind their
+  /// next Pods for as long as this one runs, but a spread constraint binds only its own Pod.
   ///
-  /// A required constraint stays as it is if the spec selects nodes. It would then also count the
-  /// zones without such a node, and might admit none.
-  private static void countAllNodes(PodSpec pod) {
-    boolean selectsNodes =
-        !pod.getNodeSelector().isEmpty()
-            || Optional.ofNullable(pod.getAffinity())
-                .map(Affinity::getNodeAffinity)
-                .map(NodeAffinity::getRequiredDuringSchedulingIgnoredDuringExecution)
-                .isPresent();
-    for (TopologySpreadConstraint spread : pod.getTopologySpreadConstraints()) {
-      if (!selectsNodes || "ScheduleAnyway".equals(spread.getWhenUnsatisfiable())) {
-        spread.setNodeAffinityPolicy("Ignore");
-      }
+  /// With fewer nodes than `minDomains`, the scheduler takes the emptiest node to have no Pod. The
+  /// new Pod counts too, so a skew of one leaves room for no other.
+  ///
+  /// A Pod may have only one required constraint on nodes. So the user's own is tightened.
+  private static void keepApart(Pod pod, List<String> others) {
+    var spreads = new ArrayList<>(pod.getSpec().getTopologySpreadConstraints());
+    TopologySpreadConstraint overNodes =
+        spreads.stream()
+            .filter(spread -> isRequired(spread) && HOSTNAME.equals(spread.getTopologyKey()))
+            .findFirst()
+            .orElse(null);
+    if (overNodes == null) {
+      overNodes = overNodes(pod.getMetadata().getName(), others);
+      spreads.add(overNodes);
+    } else if (overNodes.getLabelSelector() != null) {
+      // A predecessor whose node is avoided must count, although it is ignored elsewhere.
+      LabelSelector selector = overNodes.getLabelSelector();
+      selector.setMatchExpressions(
+          selector.getMatchExpressions().stream()
+              .filter(each -> others.stream().map(PodScheduling::except).noneMatch(each::equals))
+              .toList());
     }
+    overNodes.setMaxSkew(1);
+    overNodes.setMinDomains(Integer.MAX_VALUE);
+    pod.getSpec().setTopologySpreadConstraints(spreads);
   }
 
-  /// A requirement on a field may have only one value.
-  private static List<NodeSelectorRequirement> notIn(String key, List<String> values) {
-    return values.stream()
-        .map(value -> new NodeSelectorRequirement(key, "NotIn", List.of(value)))
-        .toList();
+  private static TopologySpreadConstraint overNodes(String member, List<String> others) {
+    List<String> all = Stream.concat(Stream.of(member), others.stream()).toList();
+    return new TopologySpreadConstraintBuilder()
+        .withTopologyKey(HOSTNAME)
+        .withWhenUnsatisfiable(REQUIRED)
+        .withNewLabelSelector()
+        .withMatchExpressions(new LabelSelectorRequirement(Labels.MEMBER, "In", all))
+        .endLabelSelector()
+        .build();
+  }
+
+  private static boolean isRequired(TopologySpreadConstraint spread) {
+    return REQUIRED.equals(spread.getWhenUnsatisfiable());
   }
 }

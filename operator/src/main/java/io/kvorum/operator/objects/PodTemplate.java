@@ -24,7 +24,6 @@ import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.Scheme;
-import io.kvorum.operator.model.Spread;
 import io.kvorum.operator.model.Step;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -92,7 +91,7 @@ public final class PodTemplate {
     this.flags = new MemberArguments(settings, peerScheme);
   }
 
-  /// Builds the Pod for a step.
+  /// Builds the Pod for a step. [PodScheduling#avoid] adds what depends on the other members.
   public static Pod pod(ClusterSettings settings, Step.CreatePod step) {
     var template = new PodTemplate(settings, step.peerScheme());
     Pod pod = template.build(step, PodRevision.hash(settings, step.peerScheme()));
@@ -201,9 +200,6 @@ public final class PodTemplate {
     }
     if (!step.predecessor().isEmpty()) {
       PodScheduling.ignore(pod.getSpec(), step.predecessor());
-    }
-    if (!step.avoided().equals(Spread.Avoided.NOTHING)) {
-      PodScheduling.avoid(pod, step.avoided());
     }
     return pod;
   }

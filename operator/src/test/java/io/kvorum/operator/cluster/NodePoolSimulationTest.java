@@ -6,7 +6,9 @@ import io.kvorum.crds.ConditionType;
 import io.kvorum.operator.cluster.status.Stall;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.model.MaintenanceWindow;
+import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Obstacle;
+import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Step;
 import java.time.DayOfWeek;
@@ -36,6 +38,10 @@ final class NodePoolSimulationTest {
   private final List<Step> steps = new ArrayList<>();
   private Step last = new Step.Wait("");
   private int fewestHealthyVoters;
+
+  /// Whether an autoscaler has told the unschedulable Pods of a node.
+  private boolean nodeOrdered;
+
   private Instant start = Instant.EPOCH;
 
   NodePoolSimulationTest() {
@@ -365,6 +371,57 @@ final class NodePoolSimulationTest {
     assertThat(elapsed()).isLessThan(Duration.ofMinutes(6));
   }
 
+  /// Without zones, every other member's node could take the volume.
+  @ParameterizedTest
+  @CsvSource({"0, 0", "0, 3", "80, 0"})
+  void memberWhoseNewNodeIsSlow_waitsForIt(int secondsUntilDeletion, int zones) {
+    kubernetes.nodes = 3;
+    form(3, "zonal", "seen");
+    kubernetes.zones = zones;
+    int old = sim.nodeOf("demo-3");
+    kubernetes.deadNodes.put(old, sim.now);
+    runFor(Duration.ofSeconds(secondsUntilDeletion));
+
+    kubernetes.deleteNode(old);
+    runFor(Duration.ofSeconds(10));
+    startSlowly(kubernetes.planNodeLike(old), Duration.ofMinutes(3));
+    settle();
+
+    assertThat(steps).noneMatch(Step.CreateStoreMember.class::isInstance);
+    assertThat(sim.members().stream().map(sim::nodeOf)).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void successorWhoseNewNodeIsSlow_waitsForIt() {
+    kubernetes.nodes = 3;
+    form(3, "local", "seen");
+    int old = sim.nodeOf("demo-3");
+    kubernetes.deleteNode(old);
+    runUntil(() -> kubernetes.pods.containsKey("demo-4"));
+
+    startSlowly(kubernetes.planNodeLike(old), Duration.ofMinutes(4));
+    settle();
+
+    assertThat(sim.members()).containsExactly("demo-1", "demo-2", "demo-4");
+    assertThat(sim.members().stream().map(sim::nodeOf)).doesNotHaveDuplicates();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, 6", "false, 3"})
+  void memberThatGetsNoNode_joinsAnother_andIsNotReplaced(boolean ordered, int minutes) {
+    kubernetes.nodes = 3;
+    form(3, "zonal", "seen");
+    kubernetes.zones = 0;
+    nodeOrdered = ordered;
+
+    kubernetes.deleteNode(sim.nodeOf("demo-3"));
+    sim.tick(Duration.ofSeconds(1));
+    settle();
+
+    assertThat(steps).noneMatch(Step.CreateStoreMember.class::isInstance);
+    assertThat(elapsed()).isLessThan(Duration.ofMinutes(minutes));
+  }
+
   @Test
   void nodeThatIsDeletedAfterItsDrain_restartsNoWait() {
     form(3, "local", "seen");
@@ -430,6 +487,21 @@ final class NodePoolSimulationTest {
     return new NodePool(sim, nodes.equals("late"), this::runUntil);
   }
 
+  private void startSlowly(int node, Duration startTime) {
+    nodeOrdered = true;
+    runFor(startTime);
+    kubernetes.provide(node, false);
+  }
+
+  private ObservedState observe() {
+    return BuggyPlanners.withPods(
+        sim.observe(),
+        pod ->
+            nodeOrdered && pod.problem() == PodState.Problem.UNSCHEDULABLE
+                ? pod.withOrderedNode()
+                : pod);
+  }
+
   private Duration elapsed() {
     return Duration.between(start, sim.now);
   }
@@ -453,7 +525,7 @@ final class NodePoolSimulationTest {
   }
 
   private void pass() {
-    last = Planner.next(sim.desired, sim.observe()).step();
+    last = Planner.next(sim.desired, observe()).step();
     sim.checkRestart(last);
     boolean acts = !(last instanceof Step.Wait || last instanceof Step.Done) && sim.perform(last);
     if (acts) {

@@ -629,6 +629,7 @@ final class PlanScript {
             line.containsKey("restricted"),
             line.containsKey("metCordon") ? 1 : 0,
             line.containsKey("narrowed"),
-            line.containsKey("enlarged")));
+            line.containsKey("enlarged"),
+            line.containsKey("nodeOrdered")));
   }
 }

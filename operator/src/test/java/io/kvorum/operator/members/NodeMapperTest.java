@@ -63,6 +63,27 @@ final class NodeMapperTest {
   }
 
   @ParameterizedTest
+  @CsvSource({
+    "karpenter.sh/disrupted, NoSchedule, {}, true",
+    "karpenter.sh/rebooting, NoSchedule, {}, true",
+    "ToBeDeletedByClusterAutoscaler, NoSchedule, {}, true",
+    "DeletionCandidateOfClusterAutoscaler, PreferNoSchedule, {}, false",
+    "karpenter.sh/disrupted, NoSchedule, {tolerations: [{operator: Exists}]}, false"
+  })
+  void taintOfADrain_isACordon(String key, String effect, String pod, boolean cordoned) {
+    Node node =
+        Serialization.unmarshal(
+            "metadata: {name: n}\nspec: {taints: [{key: %s, effect: %s}]}".formatted(key, effect),
+            Node.class);
+
+    assertThat(NodeMapper.views(List.of(node), pod(pod), Instant.EPOCH).values())
+        .singleElement()
+        .returns(cordoned, NodeView::cordoned)
+        .returns(cordoned, NodeView::closed)
+        .returns(true, NodeView::fits);
+  }
+
+  @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       textBlock =

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.Pod;
-import io.fabric8.kubernetes.api.model.TopologySpreadConstraint;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.model.PodState;
@@ -12,7 +11,6 @@ import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Spread;
 import io.kvorum.operator.model.Step;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -62,33 +60,6 @@ final class PodTemplateTest {
         .filteredOn(variable -> variable.getName().equals("ETCD_WARM_UP"))
         .extracting(variable -> variable.getValue())
         .containsExactly(limit);
-  }
-
-  /// By default the scheduler counts no Pod on a node that the node affinity excludes.
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      value = {
-        "ScheduleAnyway | '' | Ignore",
-        "ScheduleAnyway | 'nodeSelector: {pool: a},' | Ignore",
-        "DoNotSchedule | '' | Ignore",
-        "DoNotSchedule | 'nodeSelector: {pool: a},' |"
-      })
-  void podThatAvoidsOtherMembers_stillCountsThemInTheirZones(
-      String whenUnsatisfiable, String nodeRules, @Nullable String policy) {
-    String spec =
-        """
-        podTemplate: {spec: {%s topologySpreadConstraints: [
-          {topologyKey: topology.kubernetes.io/zone, maxSkew: 1, whenUnsatisfiable: %s}]}}
-        """
-            .formatted(nodeRules, whenUnsatisfiable);
-    Pod pod = podOfAnEarlierOperator(Demo.settings(spec));
-
-    PodScheduling.avoid(pod, new Spread.Avoided(List.of("node-2", "node-3"), List.of()));
-
-    assertThat(pod.getSpec().getTopologySpreadConstraints())
-        .extracting(TopologySpreadConstraint::getNodeAffinityPolicy)
-        .containsExactly(policy);
   }
 
   @Test

@@ -1,0 +1,69 @@
+package io.kvorum.operator.members;
+
+import io.fabric8.kubernetes.api.model.Event;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kvorum.operator.kubernetes.Pages;
+import io.kvorum.operator.model.NodeView;
+import io.kvorum.operator.model.PodState;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/// Finds out whether an autoscaler is starting a node for a member's Pod. There is no Node for most
+/// of that time, so only the Pod's Events tell.
+public record NodeOrders(KubernetesClient client) {
+  /// The reasons of Cluster Autoscaler and of Karpenter.
+  private static final Set<String> REASONS = Set.of("TriggeredScaleUp", "Nominated");
+
+  /// Karpenter's message names the Node once that exists.
+  private static final Pattern NODE = Pattern.compile("\\bnode/([^\\s,]+)");
+
+  /// Adds an ordered node to the Pod's state. Events are read only for a young Pod that may lose
+  /// its place or its claim to a node of its own. If they cannot be read, a node may be on its way.
+  public PodState.Present complete(
+      PodState.Present state, Pod pod, Map<String, NodeView> nodes, Instant now) {
+    boolean isReplaceable =
+        state.role() == PodState.Role.VOTER && state.initialPeerUrls().size() > 1;
+    if (state.problem() != PodState.Problem.UNSCHEDULABLE
+        || !(state.placement().restricted() || isReplaceable)
+        || now.isAfter(PodMapper.created(pod).plus(PodState.Placement.ORDER_LIMIT))) {
+      return state;
+    }
+    try {
+      List<String> orders = orders(pod);
+      return orders.isEmpty() || orders.stream().anyMatch(order -> hasArrived(order, nodes))
+          ? state
+          : state.withOrderedNode();
+    } catch (KubernetesClientException _) {
+      return state.withOrderedNode();
+    }
+  }
+
+  /// The messages of the autoscaler's Events.
+  private List<String> orders(Pod pod) {
+    return Pages.list(
+            client
+                .v1()
+                .events()
+                .inNamespace(pod.getMetadata().getNamespace())
+                .withField("involvedObject.uid", pod.getMetadata().getUid()))
+        .filter(event -> REASONS.contains(String.valueOf(event.getReason())))
+        .map(Event::getMessage)
+        .filter(Objects::nonNull)
+        .toList();
+  }
+
+  /// Whether the node is there, and so does not help. Karpenter also orders one for a Pod whose
+  /// local volume is elsewhere.
+  private static boolean hasArrived(String order, Map<String, NodeView> nodes) {
+    return NODE.matcher(order)
+        .results()
+        .map(name -> nodes.get(name.group(1)))
+        .anyMatch(node -> node != null && node.open());
+  }
+}
