@@ -32,6 +32,7 @@ import io.kvorum.operator.members.MemberCalls;
 import io.kvorum.operator.members.MemberMapper;
 import io.kvorum.operator.members.MemberStatusSource;
 import io.kvorum.operator.members.NodeMapper;
+import io.kvorum.operator.members.NodeOrders;
 import io.kvorum.operator.members.PodDryRun;
 import io.kvorum.operator.members.PodMapper;
 import io.kvorum.operator.members.SpaceRules;
@@ -88,6 +89,7 @@ public final class Observer {
   private final AppliedObjects applied;
   private final PodDryRun dryRun;
   private final StartProblems startProblems;
+  private final NodeOrders nodeOrders;
   private final RecoveryObserver recoveries;
   private final StandbyObserver standbys;
   private final Clock clock;
@@ -105,6 +107,7 @@ public final class Observer {
 
     this.dryRun = new PodDryRun(client);
     this.startProblems = new StartProblems(new PodEvents(client));
+    this.nodeOrders = new NodeOrders(client);
     this.recoveries = new RecoveryObserver(client, caches, clock);
     this.standbys = new StandbyObserver(client, caches, clock);
     this.clock = clock;
@@ -424,9 +427,10 @@ public final class Observer {
 
   private PodState podState(
       ClusterSettings settings, @Nullable Pod pod, PodSpec next, Map<String, NodeView> nodes) {
+    Instant now = clock.instant();
     return pod == null
         ? new PodState.Absent()
-        : PodMapper.state(settings, pod, next, nodes, clock.instant());
+        : nodeOrders.complete(PodMapper.state(settings, pod, next, nodes, now), pod, nodes, now);
   }
 
   /// On a cache miss, reads the claim from the API server. The cache may be stale, and holds only

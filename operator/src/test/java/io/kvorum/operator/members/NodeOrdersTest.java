@@ -91,6 +91,9 @@ final class NodeOrdersTest {
             Pod.class);
     Instant now = Instant.EPOCH.plus(Duration.ofMinutes(minutes));
     PodState.Present state = PodMapper.state(Demo.settings(""), pod, NODES, now);
-    return new NodeOrders(client).complete(state, pod, NODES, now).placement().nodeOrdered();
+    var orders = new NodeOrders(client);
+    PodState.Present completed = orders.complete(state, pod, NODES, now);
+    assertThat(orders.complete(state, pod, NODES, now)).as("the kept answer").isEqualTo(completed);
+    return completed.placement().nodeOrdered();
   }
 }
