@@ -63,7 +63,8 @@ public final class NodeMapper {
     boolean closed = cordoned || taints.stream().anyMatch(key -> key.startsWith(OF_CONDITION));
     boolean fits =
         isSelected(node, pod)
-            && taints.stream().allMatch(key -> key.startsWith(OF_CONDITION) || OF_DRAIN.contains(key))
+            && taints.stream()
+                .allMatch(key -> key.startsWith(OF_CONDITION) || OF_DRAIN.contains(key))
             && isLargeEnough(node, pod);
     return new NodeView(
         PodMapper.label(node, PodTemplate.ZONE),

@@ -94,6 +94,7 @@ final class NodeMapperTest {
           {tolerations: [{key: k}]}                        | {}                                                   | true
           {tolerations: [{key: k}]}                        | {tolerations: [{key: l}, {key: k}]}                  | false
           {tolerations: [{key: k, tolerationSeconds: 300}]} | {}                                                  | false
+          {affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchFields: [{key: metadata.name, operator: NotIn, values: [n]}]}]}}}} | {} | false
           {}                                               | <{key: a, operator: Exists}>                         | true
           <{key: a, operator: Exists}, {key: b, operator: Exists}> | <{key: a, operator: Exists}>                 | false
           <{key: a, operator: Exists}>                     | {containers: [{resources: {requests: {cpu: 64}}}]}   | false
