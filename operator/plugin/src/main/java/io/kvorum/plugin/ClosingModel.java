@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/// The IDs that the members of a [ClusterModel] wait for, under the real [ClosingRules]. The users
+/// The IDs that the members of an [IdealCluster] wait for, under the real [ClosingRules]. The users
 /// are compared at once.
 final class ClosingModel {
   private final Declaration declared;

@@ -23,7 +23,7 @@ import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /// The steps that the operator would take if every step succeeded and nothing else failed. The real
-/// planner chooses each step, against a [ClusterModel].
+/// planner chooses each step, against an [IdealCluster].
 ///
 /// @param why the reason for the planner's wait or rejection; for `DONE`, why nothing is left to do
 public record Forecast(List<Entry> entries, End end, String why) {
@@ -63,7 +63,7 @@ public record Forecast(List<Entry> entries, End end, String why) {
   }
 
   static Forecast of(DesiredState desired, ObservedState observed, @Nullable ClosingModel closing) {
-    var cluster = new ClusterModel(desired, observed);
+    var cluster = new IdealCluster(desired, observed);
     var entries = new ArrayList<Entry>();
     if (!observed.standby().cutOvers().isEmpty()) {
       return new Forecast(
@@ -81,9 +81,6 @@ public record Forecast(List<Entry> entries, End end, String why) {
         }
         closing.perform(state, step);
       }
-      if (takesOverData(step)) {
-        return new Forecast(entries, End.UNKNOWN, step.reason());
-      }
       if (step instanceof Step.Done) {
         Optional<Instant> opens = nextWindow(desired, cluster.observe());
         if (opens.isEmpty()) {
@@ -92,7 +89,9 @@ public record Forecast(List<Entry> entries, End end, String why) {
         cluster.moveClockTo(opens.get());
         entries.add(cluster.entry(awaitWindow(desired.naming(), opens.get())));
       } else if (!(step instanceof Step.Wait)) {
-        cluster.perform(step);
+        if (!cluster.perform(step)) {
+          return new Forecast(entries, End.UNKNOWN, step.reason());
+        }
         entries.add(cluster.entry(step));
       } else if (!cluster.completeStartsAndEnds() && !waitOut(desired, cluster, step, entries)) {
         return waits(entries, desired, cluster.observe(), step);
@@ -123,16 +122,6 @@ public record Forecast(List<Entry> entries, End end, String why) {
     return String.join("; ", parts);
   }
 
-  private static boolean takesOverData(Step step) {
-    return step instanceof Step.AdoptMembers
-        || step instanceof Step.CreateJob
-        || step instanceof Step.CreateCheck
-        || step instanceof Step.DeleteJob
-        || step instanceof Step.RetireVolume
-        || (step instanceof Step.CreateStoreMember create
-            && create.origin() == Step.Origin.EXISTING_VOLUME);
-  }
-
   /// The start of the next maintenance window, if a rolling restart is waiting for one.
   private static Optional<Instant> nextWindow(DesiredState desired, ObservedState observed) {
     var s = new Situation(desired, observed);
@@ -152,7 +141,7 @@ public record Forecast(List<Entry> entries, End end, String why) {
   /// Advances the clock until the planner does more than record that members are still down.
   /// Returns false if it never does.
   private static boolean waitOut(
-      DesiredState desired, ClusterModel cluster, Step wait, List<Entry> entries) {
+      DesiredState desired, IdealCluster cluster, Step wait, List<Entry> entries) {
     Instant limit = cluster.observe().now().plus(LONGEST_WAIT);
     for (int pass = 0; pass < MOST_PASSES && cluster.observe().now().isBefore(limit); pass++) {
       Step step = Planner.next(desired, cluster.observe()).step();

@@ -33,8 +33,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A forecast names the steps that the operator then takes. They are taken in a
-/// [ClusterSimulation], which shares no code with the forecast's model: there Pods take time, and
-/// the store rejects steps.
+/// [ClusterSimulation], which shares only the steps' effects with the forecast: there Pods take
+/// time, and the store rejects steps.
 @Tag("slow")
 final class ForecastTest {
 

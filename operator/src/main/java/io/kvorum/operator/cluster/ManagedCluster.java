@@ -256,7 +256,7 @@ final class ManagedCluster implements AutoCloseable {
   /// changes.
   private List<?> outcomeAt(
       Instant time, StoreCluster cluster, ClusterView view, StepResult result) {
-    ObservedState later = view.observed().at(time);
+    ObservedState later = view.observed().withNow(time);
     return List.of(
         plan(later).step(),
         essentials(StatusBuilder.of(cluster, settings, later, view.details(), result)),

@@ -36,6 +36,36 @@ public sealed interface MemberHealth {
           "",
           List.of());
     }
+
+    public Up withLeaderId(String next) {
+      return new Up(
+          memberId,
+          next,
+          learner,
+          space,
+          alarms,
+          dataHash,
+          clusterId,
+          degradation,
+          closed,
+          version,
+          incompatiblePeers);
+    }
+
+    public Up withLearner(boolean next) {
+      return new Up(
+          memberId,
+          leaderId,
+          next,
+          space,
+          alarms,
+          dataHash,
+          clusterId,
+          degradation,
+          closed,
+          version,
+          incompatiblePeers);
+    }
   }
 
   /// A peer that the member cannot work with. See [Incompatibility].

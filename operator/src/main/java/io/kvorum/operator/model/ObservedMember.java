@@ -14,6 +14,18 @@ public record ObservedMember(
     ReadResult<VolumeState> volume,
     MemberHealth health) {
 
+  public ObservedMember withPod(PodState next) {
+    return new ObservedMember(name, uid, serial, seed, createdAt, record, next, volume, health);
+  }
+
+  public ObservedMember withVolume(ReadResult<VolumeState> next) {
+    return new ObservedMember(name, uid, serial, seed, createdAt, record, pod, next, health);
+  }
+
+  public ObservedMember withHealth(MemberHealth next) {
+    return new ObservedMember(name, uid, serial, seed, createdAt, record, pod, volume, next);
+  }
+
   /// The zone that its Pod runs in; empty if that is unknown.
   public String zone() {
     return pod instanceof PodState.Present there ? there.placement().zone() : "";

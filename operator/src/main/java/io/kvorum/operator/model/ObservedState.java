@@ -34,10 +34,9 @@ public record ObservedState(
     long generation,
     ReadResult<List<Schedule>> schedules) {
 
-  /// The same observation at another time.
-  public ObservedState at(Instant time) {
+  public ObservedState withNow(Instant next) {
     return new ObservedState(
-        time,
+        next,
         clusterRecord,
         supports,
         members,
@@ -50,6 +49,158 @@ public record ObservedState(
         certificates,
         nodes,
         standby,
+        generation,
+        schedules);
+  }
+
+  public ObservedState withClusterRecord(ClusterRecord next) {
+    return new ObservedState(
+        now,
+        next,
+        supports,
+        members,
+        membership,
+        clusterId,
+        leftovers,
+        rejected,
+        requests,
+        recovery,
+        certificates,
+        nodes,
+        standby,
+        generation,
+        schedules);
+  }
+
+  public ObservedState withSupports(Supports next) {
+    return new ObservedState(
+        now,
+        clusterRecord,
+        next,
+        members,
+        membership,
+        clusterId,
+        leftovers,
+        rejected,
+        requests,
+        recovery,
+        certificates,
+        nodes,
+        standby,
+        generation,
+        schedules);
+  }
+
+  public ObservedState withMembers(List<ObservedMember> next) {
+    return new ObservedState(
+        now,
+        clusterRecord,
+        supports,
+        next,
+        membership,
+        clusterId,
+        leftovers,
+        rejected,
+        requests,
+        recovery,
+        certificates,
+        nodes,
+        standby,
+        generation,
+        schedules);
+  }
+
+  public ObservedState withMembership(ReadResult<List<MemberListEntry>> next) {
+    return new ObservedState(
+        now,
+        clusterRecord,
+        supports,
+        members,
+        next,
+        clusterId,
+        leftovers,
+        rejected,
+        requests,
+        recovery,
+        certificates,
+        nodes,
+        standby,
+        generation,
+        schedules);
+  }
+
+  public ObservedState withClusterId(String next) {
+    return new ObservedState(
+        now,
+        clusterRecord,
+        supports,
+        members,
+        membership,
+        next,
+        leftovers,
+        rejected,
+        requests,
+        recovery,
+        certificates,
+        nodes,
+        standby,
+        generation,
+        schedules);
+  }
+
+  public ObservedState withLeftovers(Leftovers next) {
+    return new ObservedState(
+        now,
+        clusterRecord,
+        supports,
+        members,
+        membership,
+        clusterId,
+        next,
+        rejected,
+        requests,
+        recovery,
+        certificates,
+        nodes,
+        standby,
+        generation,
+        schedules);
+  }
+
+  public ObservedState withRequests(List<OperationRequest> next) {
+    return new ObservedState(
+        now,
+        clusterRecord,
+        supports,
+        members,
+        membership,
+        clusterId,
+        leftovers,
+        rejected,
+        next,
+        recovery,
+        certificates,
+        nodes,
+        standby,
+        generation,
+        schedules);
+  }
+
+  public ObservedState withStandby(ObservedStandby next) {
+    return new ObservedState(
+        now,
+        clusterRecord,
+        supports,
+        members,
+        membership,
+        clusterId,
+        leftovers,
+        rejected,
+        requests,
+        recovery,
+        certificates,
+        nodes,
+        next,
         generation,
         schedules);
   }
@@ -106,7 +257,104 @@ public record ObservedState(
       BootstrapState bootstrapState,
       boolean hasFinalizer,
       List<ObjectName> mislabelled,
-      boolean reportedAsFormed) {}
+      boolean reportedAsFormed) {
+
+    public Supports withPeerService(boolean next) {
+      return new Supports(
+          next,
+          clientService,
+          formerServices,
+          disruptionBudget,
+          bootstrapState,
+          hasFinalizer,
+          mislabelled,
+          reportedAsFormed);
+    }
+
+    public Supports withClientService(boolean next) {
+      return new Supports(
+          peerService,
+          next,
+          formerServices,
+          disruptionBudget,
+          bootstrapState,
+          hasFinalizer,
+          mislabelled,
+          reportedAsFormed);
+    }
+
+    public Supports withFormerServices(List<String> next) {
+      return new Supports(
+          peerService,
+          clientService,
+          next,
+          disruptionBudget,
+          bootstrapState,
+          hasFinalizer,
+          mislabelled,
+          reportedAsFormed);
+    }
+
+    public Supports withDisruptionBudget(OptionalInt next) {
+      return new Supports(
+          peerService,
+          clientService,
+          formerServices,
+          next,
+          bootstrapState,
+          hasFinalizer,
+          mislabelled,
+          reportedAsFormed);
+    }
+
+    public Supports withBootstrapState(BootstrapState next) {
+      return new Supports(
+          peerService,
+          clientService,
+          formerServices,
+          disruptionBudget,
+          next,
+          hasFinalizer,
+          mislabelled,
+          reportedAsFormed);
+    }
+
+    public Supports withHasFinalizer(boolean next) {
+      return new Supports(
+          peerService,
+          clientService,
+          formerServices,
+          disruptionBudget,
+          bootstrapState,
+          next,
+          mislabelled,
+          reportedAsFormed);
+    }
+
+    public Supports withMislabelled(List<ObjectName> next) {
+      return new Supports(
+          peerService,
+          clientService,
+          formerServices,
+          disruptionBudget,
+          bootstrapState,
+          hasFinalizer,
+          next,
+          reportedAsFormed);
+    }
+
+    public Supports withReportedAsFormed(boolean next) {
+      return new Supports(
+          peerService,
+          clientService,
+          formerServices,
+          disruptionBudget,
+          bootstrapState,
+          hasFinalizer,
+          mislabelled,
+          next);
+    }
+  }
 
   /// An object of the cluster.
   public record ObjectName(Kind kind, String name) {
@@ -146,6 +394,10 @@ public record ObservedState(
     public Leftovers(
         List<Stray> pods, SortedMap<String, Scheme> volumes, int highestSerial, Earlier earlier) {
       this(pods, volumes, highestSerial, earlier, List.of(), List.of());
+    }
+
+    public Leftovers withPods(List<Stray> others) {
+      return new Leftovers(others, volumes, highestSerial, earlier, redundant, otherData);
     }
   }
 

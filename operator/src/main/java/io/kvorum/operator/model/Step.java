@@ -170,23 +170,33 @@ public sealed interface Step {
   /// An entry of `--initial-cluster`.
   record InitialMember(String name, String peerUrl) {}
 
+  /// The steps that write one of the [ObservedState.Supports].
+  sealed interface OfSupports extends Step {}
+
+  /// The steps that write the StoreMember, the claim or the Pod of [#member].
+  sealed interface OfMember extends Step {}
+
+  /// The steps that change the store's member list.
+  sealed interface OfMemberList extends Step {}
+
   /// The Service by which members reach each other.
-  record ApplyPeerService(String reason) implements Step {}
+  record ApplyPeerService(String reason) implements OfSupports {}
 
-  record ApplyClientService(String reason) implements Step {}
+  record ApplyClientService(String reason) implements OfSupports {}
 
-  record DeleteService(String name, String reason) implements Step {}
+  record DeleteService(String name, String reason) implements OfSupports {}
 
-  record ApplyDisruptionBudget(int minAvailable, String reason) implements Step {}
+  record ApplyDisruptionBudget(int minAvailable, String reason) implements OfSupports {}
 
-  record ApplyBootstrapState(ObservedState.BootstrapState state, String reason) implements Step {}
+  record ApplyBootstrapState(ObservedState.BootstrapState state, String reason)
+      implements OfSupports {}
 
-  record AddFinalizer(String reason) implements Step {}
+  record AddFinalizer(String reason) implements OfSupports {}
 
-  record RemoveFinalizer(String reason) implements Step {}
+  record RemoveFinalizer(String reason) implements OfSupports {}
 
   /// Restores an object's labels, annotations and owner.
-  record UpdateMetadata(ObservedState.ObjectName object, String reason) implements Step {}
+  record UpdateMetadata(ObservedState.ObjectName object, String reason) implements OfSupports {}
 
   /// Kubernetes deletes a volume that a deleted cluster owns.
   record SetVolumeOwner(String member, boolean owned, String reason) implements Step {}
@@ -202,7 +212,7 @@ public sealed interface Step {
   record UpdateClusterState(ClusterRecord clusterRecord, String reason) implements Step {}
 
   record CreateStoreMember(String member, int serial, Origin origin, String peerUrl, String reason)
-      implements Step {
+      implements OfMember {
     public boolean seed() {
       return origin != Origin.JOINS;
     }
@@ -211,19 +221,19 @@ public sealed interface Step {
   /// Written only if the StoreMember is unchanged since it was observed.
   record UpdateMemberState(
       String member, StoreMemberRecord before, StoreMemberRecord record, String reason)
-      implements Step {}
+      implements OfMember {}
 
-  record DeleteStoreMember(String member, String uid, String reason) implements Step {}
+  record DeleteStoreMember(String member, String uid, String reason) implements OfMember {}
 
   /// The claim records the scheme of the member's peer URL, in case the StoreMember is lost. It is
   /// `redundant` if the member gets all its data from a store that it joins, or from a backup.
   record CreateVolume(
       String member, long bytes, Scheme peerScheme, boolean redundant, String reason)
-      implements Step {}
+      implements OfMember {}
 
-  record ExpandVolume(String member, long bytes, String reason) implements Step {}
+  record ExpandVolume(String member, long bytes, String reason) implements OfMember {}
 
-  record DeleteVolume(String member, String uid, String reason) implements Step {
+  record DeleteVolume(String member, String uid, String reason) implements OfMember {
 
     @Override
     public Optional<String> deletedCopy() {
@@ -242,7 +252,7 @@ public sealed interface Step {
       Spread.Avoided avoided,
       PodSettings settings,
       String reason)
-      implements Step {
+      implements OfMember {
 
     /// A Pod that has the spec's settings, and replaces no other member.
     public CreatePod(
@@ -267,7 +277,8 @@ public sealed interface Step {
 
   /// `withVolume` means that the claim is or may be terminating, and is lost with the Pod. If it is
   /// false, the Pod is deleted only if the claim is still not terminating.
-  record DeletePod(String member, String uid, boolean withVolume, String reason) implements Step {
+  record DeletePod(String member, String uid, boolean withVolume, String reason)
+      implements OfMember {
 
     @Override
     public Optional<String> deletedCopy() {
@@ -275,17 +286,18 @@ public sealed interface Step {
     }
   }
 
-  record LabelPod(String member, String uid, PodState.Role role, String reason) implements Step {}
+  record LabelPod(String member, String uid, PodState.Role role, String reason)
+      implements OfMember {}
 
   /// Notes on a claim that it holds the data of the StoreMember `memberUid`, and is not redundant.
   record ConfirmVolume(String member, String uid, String memberUid, String reason)
-      implements Step {}
+      implements OfMember {}
 
   /// Marks a claim as redundant that only `spec.storage.retention` keeps.
-  record RetainVolume(String member, String uid, String reason) implements Step {}
+  record RetainVolume(String member, String uid, String reason) implements OfMember {}
 
   /// Marks a claim that holds other data than the store. [ConfirmVolume] removes the mark.
-  record MarkOtherData(String member, String uid, String reason) implements Step {}
+  record MarkOtherData(String member, String uid, String reason) implements OfMember {}
 
   /// Creates the Job that fills the member's volume. It copies the volume of `survivor`, as the
   /// StoreOperation `request` says. Without a request, it follows `spec.bootstrap.restore`.
@@ -369,17 +381,18 @@ public sealed interface Step {
   /// Gives the store these IDs, so that the members that wait for them admit clients.
   record OpenStore(List<String> ids, String reason) implements Step {}
 
-  record AddLearner(String member, String peerUrl, String reason) implements Step {}
+  record AddLearner(String member, String peerUrl, String reason) implements OfMemberList {}
 
-  record Promote(String member, String id, String reason) implements Step {}
+  record Promote(String member, String id, String reason) implements OfMemberList {}
 
   record MoveLeader(String from, String to, String reason) implements Step {}
 
   /// The planner takes this step only once the member's StoreMember has the cause.
   record RemoveMember(String member, String id, RemovalCause cause, String reason)
-      implements Step {}
+      implements OfMemberList {}
 
-  record UpdatePeerUrl(String member, String id, String peerUrl, String reason) implements Step {}
+  record UpdatePeerUrl(String member, String id, String peerUrl, String reason)
+      implements OfMemberList {}
 
   /// Drops the history before `revision`.
   record Compact(long revision, String reason) implements Step {}
