@@ -16,6 +16,8 @@ import io.kvorum.node.proto.etcd.MemberPromoteRequest;
 import io.kvorum.node.proto.etcd.MemberPromoteResponse;
 import io.kvorum.node.proto.etcd.MemberRemoveRequest;
 import io.kvorum.node.proto.etcd.MemberRemoveResponse;
+import io.kvorum.node.proto.etcd.MemberUpdateRequest;
+import io.kvorum.node.proto.etcd.MemberUpdateResponse;
 import io.kvorum.node.proto.etcd.MoveLeaderRequest;
 import io.kvorum.node.proto.etcd.MoveLeaderResponse;
 import io.kvorum.node.proto.etcd.RangeRequest;
@@ -145,6 +147,15 @@ final class FakeMembers implements AutoCloseable {
       members.computeIfPresent(
           request.getID(), (_, learner) -> learner.toBuilder().setIsLearner(false).build());
       answer(id, client, MemberPromoteResponse::getDefaultInstance);
+    }
+
+    @Override
+    public void memberUpdate(
+        MemberUpdateRequest request, StreamObserver<MemberUpdateResponse> client) {
+      members.computeIfPresent(
+          request.getID(),
+          (_, member) -> member.toBuilder().setPeerURLs(0, request.getPeerURLs(0)).build());
+      answer(id, client, MemberUpdateResponse::getDefaultInstance);
     }
 
     @Override

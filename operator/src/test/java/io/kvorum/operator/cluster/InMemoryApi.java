@@ -5,11 +5,14 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.StatusBuilder;
+import io.fabric8.kubernetes.client.Config;
+import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.http.HttpRequest;
 import io.fabric8.kubernetes.client.http.HttpResponse;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.kvorum.crds.StoreUser;
+import io.kvorum.operator.kubernetes.KubernetesClients;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.workarounds.CheckedHttpClient;
 import java.net.SocketException;
@@ -31,6 +34,7 @@ import java.util.stream.Stream;
 /// operator's caches, which never lag. It answers on the caller's thread, so a run is repeatable.
 final class InMemoryApi implements CheckedHttpClient.Check, ClusterCaches {
   private static final KubernetesSerialization JSON = new KubernetesSerialization();
+  private static final KubernetesClient UNCONNECTED = KubernetesClients.of(Config.empty());
 
   private final InstantSource clock;
 
@@ -58,6 +62,10 @@ final class InMemoryApi implements CheckedHttpClient.Check, ClusterCaches {
 
   InMemoryApi(InstantSource clock) {
     this.clock = clock;
+  }
+
+  KubernetesClient client() {
+    return CheckedHttpClient.wrap(UNCONNECTED, this);
   }
 
   @Override
@@ -99,7 +107,7 @@ final class InMemoryApi implements CheckedHttpClient.Check, ClusterCaches {
     }
     return switch (request.method()) {
       case "GET" -> new Answer(200, there);
-      case "DELETE" -> new Answer(200, Objects.requireNonNull(objects.remove(key)));
+      case "DELETE" -> delete(key, there);
       default -> update(key, there, request, path.length > 2);
     };
   }
@@ -134,13 +142,25 @@ final class InMemoryApi implements CheckedHttpClient.Check, ClusterCaches {
     return store(key, object);
   }
 
+  /// A Pod or a claim is terminating until the platform removes it.
+  private Answer delete(String key, ObjectNode there) {
+    if (!key.matches("(pods|persistentvolumeclaims)/.*")) {
+      objects.remove(key);
+      return new Answer(200, there);
+    }
+    ObjectNode marked = there.deepCopy();
+    marked.withObjectProperty("metadata").put("deletionTimestamp", clock.instant().toString());
+    return store(key, marked);
+  }
+
   private Answer update(String key, ObjectNode there, HttpRequest request, boolean isStatus) {
     if (request.bodyString().startsWith("[")) {
       return patchMetadata(key, there, JSON.unmarshal(request.bodyString(), JsonNode.class));
     }
     ObjectNode sent = body(request);
-    JsonNode expected = sent.at("/metadata/resourceVersion");
-    if (!expected.isMissingNode() && !expected.equals(there.at("/metadata/resourceVersion"))) {
+    if (Stream.of("/metadata/resourceVersion", "/metadata/uid")
+        .anyMatch(field ->
+            !sent.at(field).isMissingNode() && !sent.at(field).equals(there.at(field)))) {
       return Answer.failure(409, key + " has been modified");
     }
     if (isStatus) {
@@ -197,6 +217,10 @@ final class InMemoryApi implements CheckedHttpClient.Check, ClusterCaches {
     String key = HasMetadata.getPlural(type) + "/" + name;
     ObjectNode there = Objects.requireNonNull(objects.get(key));
     store(key, merge(there.deepCopy(), JSON.unmarshal("---\n" + yaml, ObjectNode.class)));
+  }
+
+  void remove(HasMetadata object) {
+    objects.remove(object.getPlural() + "/" + object.getMetadata().getName());
   }
 
   void deleteAll(Class<? extends HasMetadata> type) {

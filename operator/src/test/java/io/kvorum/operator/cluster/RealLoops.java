@@ -7,8 +7,8 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
-import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
 import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
@@ -26,14 +26,12 @@ import io.kvorum.operator.backup.ScheduleReconciler;
 import io.kvorum.operator.cluster.status.OperatorMetrics;
 import io.kvorum.operator.kubernetes.EventRecorder;
 import io.kvorum.operator.kubernetes.InstalledCrds;
-import io.kvorum.operator.kubernetes.KubernetesClients;
 import io.kvorum.operator.kubernetes.WriteGuard;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.store.SeenRevisions;
 import io.kvorum.operator.users.UserReconciler;
-import io.kvorum.operator.workarounds.CheckedHttpClient;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
@@ -42,6 +40,7 @@ import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
@@ -53,7 +52,6 @@ import java.util.function.Consumer;
 final class RealLoops implements AutoCloseable {
   static final String CLUSTER = "storeclusters/demo";
 
-  private static final KubernetesClient UNCONNECTED = KubernetesClients.of(Config.empty());
   private static final Duration ROUND = Duration.ofSeconds(5);
   private static final int MAX_ROUNDS = 2_000;
 
@@ -68,7 +66,7 @@ final class RealLoops implements AutoCloseable {
   final InMemoryApi api = new InMemoryApi(clock);
 
   /// It has no gaps until a test refreshes it.
-  final InstalledCrds crds = new InstalledCrds(CheckedHttpClient.wrap(UNCONNECTED, api));
+  final InstalledCrds crds = new InstalledCrds(api.client());
 
   /// Whether the scheduler finds a node for a new Pod.
   boolean hasNodes = true;
@@ -87,7 +85,7 @@ final class RealLoops implements AutoCloseable {
   /// The new operator remembers nothing.
   void restartOperator() {
     close();
-    var guard = new WriteGuard(CheckedHttpClient.wrap(UNCONNECTED, api), null, System::nanoTime);
+    var guard = new WriteGuard(api.client(), null, System::nanoTime);
     guard.openWhile(() -> true);
     KubernetesClient client = guard.client();
     var revisions = new SeenRevisions();
@@ -122,6 +120,15 @@ final class RealLoops implements AutoCloseable {
         StoreBackupSchedule.class,
         new ScheduleReconciler(
             client, clusters, events, new BackupMetrics(metrics.registry()), clock));
+  }
+
+  /// From now on a [Judge] of this model takes the cluster's steps, in place of the reconcilers.
+  Judge judge(Judge.Model model) {
+    close();
+    connections.add(new AdminClient(new SeenRevisions(), () -> {}));
+    var judge = new Judge(model, api, connections.getLast(), clock.withZone(ZoneOffset.UTC));
+    controllers.add(judge::pass);
+    return judge;
   }
 
   @SuppressWarnings("unchecked") // The proxies answer for objects of this type.
@@ -218,13 +225,17 @@ final class RealLoops implements AutoCloseable {
   // ---- the platform
 
   private void runPlatform() {
+    api.list(Pod.class).stream().filter(Pod::isMarkedForDeletion).forEach(api::remove);
     for (PersistentVolumeClaim claim : api.list(PersistentVolumeClaim.class)) {
-      if (claim.getStatus() == null) {
+      String name = claim.getMetadata().getName();
+      Map<String, Quantity> size = claim.getSpec().getResources().getRequests();
+      if (claim.isMarkedForDeletion() && api.get(Pod.class, "default", name).isEmpty()) {
+        api.remove(claim);
+      } else if (claim.getStatus() == null || !claim.getStatus().getCapacity().equals(size)) {
         api.patch(
             PersistentVolumeClaim.class,
-            claim.getMetadata().getName(),
-            "status: {phase: Bound, capacity: {storage: '%s'}}"
-                .formatted(claim.getSpec().getResources().getRequests().get("storage")));
+            name,
+            "status: {phase: Bound, capacity: {storage: '%s'}}".formatted(size.get("storage")));
       }
     }
     for (Job job : api.list(Job.class)) {
