@@ -6,11 +6,11 @@ import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.OperationType;
 import io.kvorum.crds.Reason;
+import io.kvorum.crds.RemovalCause;
 import io.kvorum.crds.StorageSpec;
 import io.kvorum.node.client.identity.Addressee;
 import io.kvorum.node.client.identity.Identity;
 import io.kvorum.operator.cluster.FakeKubernetes.Pod;
-import io.kvorum.operator.cluster.FakeKubernetes.Recorded;
 import io.kvorum.operator.cluster.FakeKubernetes.Volume;
 import io.kvorum.operator.model.BootstrapSource;
 import io.kvorum.operator.model.ChangeRecord;
@@ -39,6 +39,12 @@ import io.kvorum.operator.model.StepOutcome;
 import io.kvorum.operator.model.StoreAlarm;
 import io.kvorum.operator.model.StoreMemberRecord;
 import io.kvorum.operator.model.VolumeState;
+import io.kvorum.operator.model.effects.Effects;
+import io.kvorum.operator.model.effects.MemberEffects;
+import io.kvorum.operator.model.effects.MemberObjects;
+import io.kvorum.operator.model.effects.MemberObjects.Claim;
+import io.kvorum.operator.model.effects.MemberObjects.Recorded;
+import io.kvorum.operator.model.effects.SupportEffects;
 import io.kvorum.operator.recovery.RecoveryRules;
 import io.kvorum.operator.store.MemberEndpoint;
 import java.net.InetSocketAddress;
@@ -61,6 +67,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A Kubernetes and a store in one thread under one clock, in which steps have their effects.
+/// Those that [Effects] predicts come from its parts. This class adds faults, delays, and what no
+/// observation shows.
 ///
 /// Invariants, checked at each effect: one cluster for life; no name announced twice; a membership
 /// change leaves a quorum of healthy voters where there was one; a Pod is taken from a healthy
@@ -379,7 +387,7 @@ public final class ClusterSimulation {
 
   /// Every status is wiped. The copy of an operation's status counts only if it has finished.
   void wipeStatuses() {
-    kubernetes.reportedAsFormed = false;
+    kubernetes.supports = kubernetes.supports.withReportedAsFormed(false);
     kubernetes.requests.replaceAll((_, r) ->
         !r.progress().phase().isFinal()
             ? new OperationRequest(
@@ -412,8 +420,8 @@ public final class ClusterSimulation {
   }
 
   private boolean volumesFollowThePolicy() {
-    return !kubernetes.volumesAreOwned
-        && kubernetes.hasFinalizer != desired.retention().keepOnClusterDelete();
+    return kubernetes.supports.mislabelled().isEmpty()
+        && kubernetes.supports.hasFinalizer() != desired.retention().keepOnClusterDelete();
   }
 
   /// The StoreCluster is deleted and applied again, which begins to count again.
@@ -540,7 +548,7 @@ public final class ClusterSimulation {
     String url = desired.naming().peerUrl(name, pod.scheme);
     boolean forms =
         pod.startsAs == Step.StartsAs.FROM_CONFIG_MAP
-            && kubernetes.bootstrapState == BootstrapState.NEW;
+            && kubernetes.supports.bootstrapState() == BootstrapState.NEW;
     boolean restored = recoveries.startsRestored(volume, url);
     if (forms && !restored) {
       assertThat(recoveries.mustRestore)
@@ -720,25 +728,16 @@ public final class ClusterSimulation {
     ReadResult<List<MemberListEntry>> list =
         store.leader() == null || !kubernetes.earlier.isEmpty()
             ? new ReadResult.Unknown<>("no member answers a linearizable read")
-            : new ReadResult.Known<>(store.entries().stream().map(this::listed).toList());
+            : new ReadResult.Known<>(
+                store.entries().stream().map(e -> e.listed(health(e.member()))).toList());
 
     lastObserved =
         new ObservedState(
             now.plus(skew),
             kubernetes.clusterRecord,
-            new ObservedState.Supports(
-                kubernetes.peerService,
-                kubernetes.clientService,
-                List.of(),
-                kubernetes.budget,
-                kubernetes.bootstrapState,
-                kubernetes.hasFinalizer,
-                kubernetes.volumesAreOwned || !recoveries.unlabelled().isEmpty()
-                    ? List.of(
-                        new ObservedState.ObjectName(
-                            ObservedState.ObjectName.Kind.VOLUME, "a volume"))
-                    : List.of(),
-                kubernetes.reportedAsFormed),
+            recoveries.unlabelled().isEmpty()
+                ? kubernetes.supports
+                : kubernetes.supports.withMislabelled(List.of(FakeKubernetes.SOME_VOLUME)),
             members,
             list,
             clusterId(),
@@ -928,11 +927,6 @@ public final class ClusterSimulation {
       }
     }
     return copies;
-  }
-
-  private MemberListEntry listed(FakeStore.Entry e) {
-    String name = e.member();
-    return new MemberListEntry(e.id(), e.started() ? name : "", e.url(), e.learner(), health(name));
   }
 
   private ObservedState.Leftovers leftovers() {
@@ -1233,111 +1227,193 @@ public final class ClusterSimulation {
       throw new FakeStore.Rejected("the StoreState changed in the meantime");
     }
     switch (step) {
-      case Step.ApplyPeerService _ -> kubernetes.peerService = true;
-      case Step.ApplyClientService _ -> kubernetes.clientService = true;
-      case Step.ApplyDisruptionBudget apply ->
-          kubernetes.budget = OptionalInt.of(apply.minAvailable());
-      case Step.ApplyBootstrapState apply -> kubernetes.bootstrapState = apply.state();
-      case Step.AddFinalizer _ -> kubernetes.hasFinalizer = true;
-      case Step.RemoveFinalizer _ -> kubernetes.hasFinalizer = false;
-      case Step.UpdateMetadata _ -> {
-        kubernetes.volumesAreOwned = false;
-        recoveries.label();
+      case Step.OfSupports write -> {
+        kubernetes.supports = SupportEffects.apply(kubernetes.supports, write);
+        if (write instanceof Step.UpdateMetadata) {
+          recoveries.label();
+        }
       }
-      case Step.UpdateCertificates update -> certificates.update(update.change(), stateVersion);
-      case Step.RefreshMount refresh -> certificates.refresh(refresh.member());
-      case Step.DeleteService _,
-          Step.CloseMember _,
-          Step.OpenStore _,
-          Step.OfStandby _,
-          Step.SetVolumeOwner _ ->
-          throw new AssertionError("nothing here calls for " + step);
-      case Step.AdoptMembers _ -> kubernetes.inherit();
+      case Step.OfMember write -> {
+        admit(write, stateVersion);
+        write(write, kubernetes.pods);
+      }
+      case Step.OfMemberList change -> change(change);
+      case Step.MoveLeader(var _, var to, var _) -> moveLeader(to);
       case Step.UpdateClusterState(ClusterRecord clusterRecord, var _) ->
           save(clusterRecord, stateVersion);
-      case Step.CreateStoreMember create -> create(create);
-      case Step.UpdateMemberState save -> save(save);
       case Step.UpdateOperationStatus save -> save(save);
-      case Step.DeleteStoreMember(var name, var uid, var _) ->
-          kubernetes.storeMembers.computeIfPresent(
-              name, (_, there) -> there.uid().equals(uid) ? null : there);
-      case Step.CreateVolume create -> create(create);
-      case Step.ExpandVolume(var name, var bytes, var _) -> growVolume(name, bytes);
-      case Step.DeleteVolume(var name, var uid, var _) -> deleteVolume(name, uid);
-      case Step.CreatePod create -> {
-        recoveries.beforeCreatePod(create.member(), stateVersion);
-        create(create, kubernetes.pods);
-      }
+      case Step.AdoptMembers _ -> kubernetes.inherit();
+      case Step.UpdateCertificates update -> certificates.update(update.change(), stateVersion);
+      case Step.RefreshMount refresh -> certificates.refresh(refresh.member());
       case Step.CreateJob create -> recoveries.create(create);
       case Step.CreateCheck check -> recoveries.checks.create(check);
       case Step.DeleteJob delete -> recoveries.delete(delete);
       case Step.CreateFencedVolume(var volume) -> recoveries.createFenced(volume);
-      case Step.CreateFencedPod(var pod) -> create(pod, recoveries.fencedPods);
+      case Step.CreateFencedPod(var pod) -> {
+        admit(pod);
+        write(pod, recoveries.fencedPods);
+      }
       case Step.FencePod fence -> recoveries.fence(fence);
       case Step.RetireVolume retire -> recoveries.retire(retire.member(), retire.recovery());
-      case Step.DeletePod delete -> deletePod(delete);
-      case Step.ConfirmVolume(var name, var uid, var memberUid, var _) ->
-          ownVolume(name, uid)
-              .ifPresent(volume -> {
-                volume.createdFor = memberUid;
-                volume.redundant = false;
-                volume.markedAsOtherData = false;
-              });
-      case Step.MarkOtherData(var name, var uid, var _) ->
-          Optional.ofNullable(kubernetes.volumes.get(name))
-              .filter(volume -> volume.uid.equals(uid))
-              .ifPresent(volume -> volume.markedAsOtherData = true);
-      case Step.RetainVolume(var name, var uid, var _) ->
-          ownVolume(name, uid).ifPresent(volume -> volume.redundant = true);
-      case Step.LabelPod(var name, var uid, var role, var _) -> label(name, uid, role);
-      case Step.AddLearner(var name, var url, var _) -> addLearner(name, url);
-      case Step.Promote(var name, var id, var _) -> promote(name, id);
-      case Step.MoveLeader(var _, var to, var _) -> moveLeader(to);
-      case Step.RemoveMember(var _, var id, var _, var _) ->
-          store.remove(id, runningVoters(Duration.ZERO));
-      case Step.UpdatePeerUrl(var _, var id, var url, var _) -> store.update(id, url);
       case Step.Compact compact -> space.compact(compact);
       case Step.Defragment defragment -> space.defragment(defragment);
       case Step.Disarm disarm -> disarm(disarm.alarm());
-      case Step.Wait _ -> {}
-      case Step.Done _ -> {}
+      case Step.Wait _, Step.Done _ -> {}
+      case Step.CloseMember _, Step.OpenStore _, Step.OfStandby _, Step.SetVolumeOwner _ ->
+          throw new AssertionError("nothing here calls for " + step);
     }
   }
 
-  private void create(Step.CreateVolume create) {
-    String name = create.member();
-    if (kubernetes.foreign.contains(name)) {
-      throw new FakeKubernetes.Forbidden("the claim is somebody else's");
+  /// Throws if Kubernetes rejects the step.
+  @SuppressWarnings("ReferenceEquality") // A record's instance stands for its resource version.
+  private void admit(Step.OfMember step, long stateVersion) {
+    Recorded stored = kubernetes.storeMembers.get(step.member());
+    switch (step) {
+      case Step.UpdateMemberState save when stored == null || stored.record() != save.before() ->
+          throw new FakeStore.Rejected("409 Conflict");
+      case Step.CreateVolume _ when kubernetes.foreign.contains(step.member()) ->
+          throw new FakeKubernetes.Forbidden("the claim is somebody else's");
+      case Step.ExpandVolume _ when !kubernetes.volumesGrow ->
+          throw new FakeKubernetes.Forbidden("the storage class does not allow it");
+      case Step.CreatePod create -> {
+        recoveries.beforeCreatePod(create.member(), stateVersion);
+        admit(create);
+      }
+      default -> {}
     }
-    kubernetes.volumes.computeIfAbsent(
-        name,
-        _ -> {
-          var volume = new Volume(kubernetes.newUid(), create.bytes(), create.peerScheme());
-          volume.askedBytes = desired.volumeBytes();
-          volume.createdFor = recordUid(name);
-          volume.redundant = create.redundant();
-          volume.restoredFrom = kubernetes.clusterRecord.origin().restoredSource().orElse("");
-          return volume;
-        });
   }
 
-  private void promote(String name, String id) {
-    store.promote(id, follows(id));
+  private void admit(Step.CreatePod create) {
+    if (kubernetes.rejected.contains(spec(create).templates().http())) {
+      throw new FakeKubernetes.Forbidden("invalid label");
+    }
+    if (kubernetes.pods.size() >= kubernetes.mostPods) {
+      throw new FakeKubernetes.Forbidden("exceeded quota");
+    }
+  }
+
+  private DesiredState spec(Step.CreatePod create) {
+    return create.settings() instanceof Step.PodSettings.Proven proven
+        ? Objects.requireNonNull(podSpecs.get(proven.text()))
+        : desired;
+  }
+
+  /// The objects of the step's member become what [MemberEffects] says. A new Pod joins `newPods`.
+  private void write(Step.OfMember step, Map<String, Pod> newPods) {
+    String name = step.member();
+    Volume volume = recoveries.volume(name);
+    Pod pod = kubernetes.pods.getOrDefault(name, recoveries.fencedPods.get(name));
+    var before =
+        new MemberObjects(
+            kubernetes.storeMembers.get(name),
+            podState(pod, false),
+            new Claim(
+                volumeState(name),
+                volume != null && volume.redundant,
+                volume != null && volume.markedAsOtherData));
+    MemberObjects after = MemberEffects.apply(desired, now, before, step);
+    kubernetes.storeMembers.compute(name, (_, old) -> stored(name, old, after.storeMember()));
+    if (!after.claim().equals(before.claim())) {
+      Volume written = volume == null ? newVolume((Step.CreateVolume) step) : volume;
+      checkClaim(step, written);
+      written.follow(after.claim(), recordUid(name));
+    }
+    if (after.pod() instanceof PodState.Present next && !next.equals(before.pod())) {
+      Pod written = pod == null ? newPod((Step.CreatePod) step, newPods) : pod;
+      boolean stopsVoter = next.terminating() && serves(name);
+      written.follow(next);
+      if (stopsVoter && desired.replicas() > 0) {
+        checkStop(name, written);
+      }
+    }
+  }
+
+  /// A new StoreMember gets its UID, and the claim notes the scheme of a new peer URL.
+  private @Nullable Recorded stored(String name, @Nullable Recorded old, @Nullable Recorded next) {
+    if (next == null) {
+      return null;
+    }
     Volume volume = kubernetes.volumes.get(name);
-    assertThat(volume != null && volume.redundant)
-        .as("%s votes on a redundant claim", name)
-        .isFalse();
+    String url = next.record().peerUrl();
+    if (old != null) {
+      if (volume != null && !url.equals(old.record().peerUrl())) {
+        volume.peerScheme = Scheme.of(url);
+      }
+      return next;
+    }
+    if (namesUsed.contains(name)
+        && volume == null
+        && store.find(entry -> entry.member().equals(name)).isEmpty()) {
+      throw new AssertionError("the name " + name + " is used a second time");
+    }
+    return new Recorded(kubernetes.newUid(), next.serial(), next.seed(), now, next.record());
   }
 
-  private void growVolume(String name, long bytes) {
-    if (!kubernetes.volumesGrow) {
-      throw new FakeKubernetes.Forbidden("the storage class does not allow it");
+  private Volume newVolume(Step.CreateVolume create) {
+    var volume = new Volume(kubernetes.newUid(), create.bytes(), create.peerScheme());
+    volume.askedBytes = desired.volumeBytes();
+    volume.restoredFrom = kubernetes.clusterRecord.origin().restoredSource().orElse("");
+    kubernetes.volumes.put(create.member(), volume);
+    return volume;
+  }
+
+  private Pod newPod(Step.CreatePod create, Map<String, Pod> pods) {
+    DesiredState spec = spec(create);
+    String template = spec.templates().of(create.peerScheme());
+    boolean hasFiles = spec.peerScheme() == Scheme.HTTPS || create.peerScheme() == Scheme.HTTPS;
+    var pod = new Pod(kubernetes.newUid(), template, hasFiles, create, now);
+    pods.put(create.member(), pod);
+    return pod;
+  }
+
+  /// Checks a step that is about to change this claim.
+  private void checkClaim(Step.OfMember step, Volume volume) {
+    String name = step.member();
+    if (step instanceof Step.ConfirmVolume || step instanceof Step.RetainVolume) {
+      assertThat(volume.otherStore).as("another store on %s", name).isNull();
     }
-    Volume volume = kubernetes.volumes.get(name);
-    if (volume != null) {
-      volume.bytes = bytes;
-      volume.askedBytes = bytes;
+    if (step instanceof Step.DeleteVolume) {
+      assertThat(volume.otherStore)
+          .as("writes that only %s has, whose volume is deleted", name)
+          .isNull();
+      String identity = String.valueOf(volume.identity);
+      assertThat(store.byId(identity).filter(entry -> !entry.learner()))
+          .as("the vote of %s, whose volume is deleted", name)
+          .isEmpty();
+      Recorded recorded = kubernetes.storeMembers.get(name);
+      if (store.wasRemoved(identity) && recorded != null) {
+        assertThat(recorded.record().removalCause())
+            .as("why %s was removed, whose volume is deleted", name)
+            .isNotNull();
+      }
     }
+  }
+
+  /// Checks the deletion of a Pod whose member was part of a quorum until now.
+  private void checkStop(String name, Pod pod) {
+    assertThat(kubernetes.rejected)
+        .as("templates rejected when the Pod of %s makes room for one", name)
+        .doesNotContain(desired.templates().of(pod.scheme));
+    if (kubernetes.clusterRecord.origin().recovery() == null && store.voters().size() > 2) {
+      assertThat(hasQuorum()).as("a quorum is well without the Pod of %s", name).isTrue();
+    }
+  }
+
+  private void change(Step.OfMemberList step) {
+    switch (step) {
+      case Step.AddLearner(var name, var url, var _) -> admitLearner(name, url);
+      case Step.Promote(var name, var id, var _) -> {
+        store.admitPromotion(id, follows(id));
+        Volume volume = kubernetes.volumes.get(name);
+        assertThat(volume != null && volume.redundant)
+            .as("%s votes on a redundant claim", name)
+            .isFalse();
+      }
+      case Step.RemoveMember remove ->
+          store.admitRemoval(remove.id(), runningVoters(Duration.ZERO));
+      case Step.UpdatePeerUrl update -> store.admitUpdate(update.id());
+    }
+    store.apply(step);
   }
 
   /// As `perform`, by the operator that leads: it is patient with members that are down.
@@ -1392,23 +1468,10 @@ public final class ClusterSimulation {
         .isGreaterThanOrEqualTo(kubernetes.clusterRecord.lastSerial());
     recoveries.beforeSave(clusterRecord);
     kubernetes.clusterRecord = clusterRecord;
-    kubernetes.reportedAsFormed |= clusterRecord.clusterId() != null;
+    if (clusterRecord.clusterId() != null) {
+      kubernetes.supports = kubernetes.supports.withReportedAsFormed(true);
+    }
     kubernetes.stateVersion++;
-  }
-
-  @SuppressWarnings("ReferenceEquality") // The instance stands for the resource version.
-  private void save(Step.UpdateMemberState save) {
-    Recorded old = kubernetes.storeMembers.get(save.member());
-    if (old == null || old.record() != save.before()) {
-      throw new FakeStore.Rejected("409 Conflict");
-    }
-    Volume volume = kubernetes.volumes.get(save.member());
-    if (volume != null && !save.record().peerUrl().equals(save.before().peerUrl())) {
-      volume.peerScheme = Scheme.of(save.record().peerUrl());
-    }
-    kubernetes.storeMembers.put(
-        save.member(),
-        new Recorded(old.uid(), old.serial(), old.seed(), old.createdAt(), save.record()));
   }
 
   private void save(Step.UpdateOperationStatus save) {
@@ -1427,92 +1490,6 @@ public final class ClusterSimulation {
       if (next.phase() == OperationRequest.Phase.SUCCEEDED) {
         assertThat(store.byId(next.memberId())).as("the old member after %s", save).isEmpty();
       }
-    }
-  }
-
-  private void create(Step.CreateStoreMember create) {
-    if (kubernetes.storeMembers.containsKey(create.member())) {
-      return;
-    }
-    boolean listed =
-        store.entries().stream()
-            .anyMatch(e -> desired.naming().isPeerUrlOf(create.member(), e.url()));
-    boolean hasVolume = kubernetes.volumes.containsKey(create.member());
-    if (namesUsed.contains(create.member()) && !listed && !hasVolume) {
-      throw new AssertionError("the name " + create.member() + " is used a second time");
-    }
-    kubernetes.storeMembers.put(
-        create.member(),
-        new Recorded(
-            kubernetes.newUid(),
-            create.serial(),
-            create.seed(),
-            now,
-            StoreMemberRecord.joining(create.peerUrl())));
-  }
-
-  private void create(Step.CreatePod create, Map<String, Pod> pods) {
-    DesiredState spec =
-        create.settings() instanceof Step.PodSettings.Proven proven
-            ? Objects.requireNonNull(podSpecs.get(proven.text()))
-            : desired;
-    if (kubernetes.rejected.contains(spec.templates().http())) {
-      throw new FakeKubernetes.Forbidden("invalid label");
-    }
-    String template = spec.templates().of(create.peerScheme());
-    boolean hasFiles = spec.peerScheme() == Scheme.HTTPS || create.peerScheme() == Scheme.HTTPS;
-    if (kubernetes.pods.size() >= kubernetes.mostPods) {
-      throw new FakeKubernetes.Forbidden("exceeded quota");
-    }
-    pods.computeIfAbsent(
-        create.member(), _ -> new Pod(kubernetes.newUid(), template, hasFiles, create, now));
-  }
-
-  private void deleteVolume(String name, String uid) {
-    Volume volume = recoveries.volume(name);
-    if (volume != null && volume.uid.equals(uid)) {
-      assertThat(volume.otherStore)
-          .as("writes that only %s has, whose volume is deleted", name)
-          .isNull();
-      String identity = String.valueOf(volume.identity);
-      assertThat(store.byId(identity).filter(entry -> !entry.learner()))
-          .as("the vote of %s, whose volume is deleted", name)
-          .isEmpty();
-      Recorded recorded = kubernetes.storeMembers.get(name);
-      if (store.wasRemoved(identity) && recorded != null && !volume.terminating) {
-        assertThat(recorded.record().removalCause())
-            .as("why %s was removed, whose volume is deleted", name)
-            .isNotNull();
-      }
-      volume.terminating = true;
-    }
-  }
-
-  private void deletePod(Step.DeletePod delete) {
-    String name = delete.member();
-    Pod pod = kubernetes.pods.getOrDefault(name, recoveries.fencedPods.get(name));
-    if (pod == null || !pod.uid.equals(delete.uid())) {
-      return;
-    }
-    Volume volume = kubernetes.volumes.get(name);
-    if (!delete.withVolume() && volume != null && volume.terminating) {
-      throw new FakeStore.Rejected("its volume claim is being deleted by now");
-    }
-    boolean hadQuorum = hasQuorum();
-    boolean voted = runningVoters(Duration.ZERO).contains(identity(name));
-    if (voted && desired.replicas() > 0) {
-      assertThat(kubernetes.rejected)
-          .as("templates rejected when the Pod of %s makes room for one", name)
-          .doesNotContain(desired.templates().of(pod.scheme));
-    }
-    pod.terminating = true;
-    pod.running = false;
-    if (voted
-        && hadQuorum
-        && desired.replicas() > 0
-        && kubernetes.clusterRecord.origin().recovery() == null
-        && store.voters().size() > 2) {
-      assertThat(hasQuorum()).as("a quorum is well without the Pod of %s", name).isTrue();
     }
   }
 
@@ -1535,20 +1512,7 @@ public final class ClusterSimulation {
     return runs(name) && areLinked(name, nameOf(String.valueOf(store.leader())));
   }
 
-  private Optional<Volume> ownVolume(String name, String uid) {
-    var volume = Optional.ofNullable(kubernetes.volumes.get(name)).filter(v -> v.uid.equals(uid));
-    assertThat(volume.map(v -> v.otherStore)).as("another store on %s", name).isEmpty();
-    return volume;
-  }
-
-  private void label(String name, String uid, PodState.Role role) {
-    Pod pod = kubernetes.pods.get(name);
-    if (pod != null && pod.uid.equals(uid)) {
-      pod.role = role;
-    }
-  }
-
-  private void addLearner(String name, String url) {
+  private void admitLearner(String name, String url) {
     if (!kubernetes.storeMembers.containsKey(name)) {
       throw new FakeStore.Rejected("its record is gone");
     }
@@ -1556,7 +1520,7 @@ public final class ClusterSimulation {
         .naming()
         .serialOfPeerUrl(url)
         .ifPresent(serial -> namesUsed.add(desired.naming().member(serial)));
-    store.addLearner(url, runningVoters(CONNECTED_AFTER), upstream, maxLearners);
+    store.admitLearner(url, runningVoters(CONNECTED_AFTER), upstream, maxLearners);
   }
 
   private void disarm(StoreAlarm alarm) {
@@ -1578,7 +1542,7 @@ public final class ClusterSimulation {
 
   /// Somebody runs `etcdctl member remove`.
   void removeByHand(String name) {
-    store.remove(identity(name), runningVoters(Duration.ZERO));
+    change(new Step.RemoveMember(name, identity(name), RemovalCause.SCALE_DOWN, "by hand"));
   }
 
   /// Evicts a Pod as a drain does. False if the budget does not allow it.
@@ -1591,7 +1555,8 @@ public final class ClusterSimulation {
             .filter(
                 other -> !other.equals(pod) && other.role == PodState.Role.VOTER && other.running)
             .count();
-    if (pod.running && !isDegraded(name) && othersReady < kubernetes.budget.orElse(0)) {
+    int budget = kubernetes.supports.disruptionBudget().orElse(0);
+    if (pod.running && !isDegraded(name) && othersReady < budget) {
       return false;
     }
     pod.terminating = true;
@@ -1627,11 +1592,11 @@ public final class ClusterSimulation {
                 pod.restarts < desired.failurePolicy().crashLoopRestarts()
                     || !kubernetes.nodeAlive(pod))
         && unfinishedRequests().isEmpty()
-        && kubernetes.clientService
+        && kubernetes.supports.clientService()
         && volumesFollowThePolicy()
         && kubernetes.storeMembers.keySet().stream().noneMatch(this::losesItsVolume)
-        && kubernetes.budget.isPresent()
-        && kubernetes.bootstrapState == BootstrapState.EXISTING;
+        && kubernetes.supports.disruptionBudget().isPresent()
+        && kubernetes.supports.bootstrapState() == BootstrapState.EXISTING;
   }
 
   /// The node of a member's Pod, counted from 0.

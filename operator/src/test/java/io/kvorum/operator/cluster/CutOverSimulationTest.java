@@ -191,7 +191,7 @@ final class CutOverSimulationTest {
   @Test
   void opening_redirectsAtOnce_beforeAnyRepair_andReportsTheClientsPause() {
     String name = cutOverUntil(Phase.COPIED);
-    sim.world.kubernetes.clientService = false;
+    sim.world.kubernetes.deleteClientService();
     sim.round();
     assertThat(sim.scaledDown).isTrue();
     sim.tick(Duration.ofSeconds(7));
@@ -201,15 +201,15 @@ final class CutOverSimulationTest {
   @Test
   void standby_hasAFinalizerOnlyDuringACutOver() {
     sim.run(2);
-    assertThat(sim.world.kubernetes.hasFinalizer).isFalse();
+    assertThat(sim.world.kubernetes.supports.hasFinalizer()).isFalse();
     var _ = sim.cutOver(Fence.ALARM, true);
     sim.runUntil(() -> sim.fenced);
     sim.operations.clear();
     sim.recordIsReadable = false;
     sim.run(2);
-    assertThat(sim.world.kubernetes.hasFinalizer).isTrue();
+    assertThat(sim.world.kubernetes.supports.hasFinalizer()).isTrue();
     sim.recordIsReadable = true;
-    sim.runUntil(() -> !sim.world.kubernetes.hasFinalizer);
+    sim.runUntil(() -> !sim.world.kubernetes.supports.hasFinalizer());
     assertThat(sim.fenced).isFalse();
   }
 

@@ -3,6 +3,8 @@ package io.kvorum.operator.cluster;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.NodeView;
 import io.kvorum.operator.model.ObservedState.BootstrapState;
+import io.kvorum.operator.model.ObservedState.ObjectName;
+import io.kvorum.operator.model.ObservedState.Supports;
 import io.kvorum.operator.model.OperationRequest;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.PodState.NodeState;
@@ -10,7 +12,9 @@ import io.kvorum.operator.model.PodState.Role;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Spread;
 import io.kvorum.operator.model.Step;
-import io.kvorum.operator.model.StoreMemberRecord;
+import io.kvorum.operator.model.VolumeState;
+import io.kvorum.operator.model.effects.MemberObjects.Claim;
+import io.kvorum.operator.model.effects.MemberObjects.Recorded;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -25,7 +29,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntPredicate;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +49,9 @@ final class FakeKubernetes {
 
   static final long VOLUME_BYTES = 1_000_000;
 
+  /// It stands for all volumes whose metadata needs repair.
+  static final ObjectName SOME_VOLUME = new ObjectName(ObjectName.Kind.VOLUME, "a volume");
+
   private static final Duration STUCK_AFTER = Duration.ofMinutes(5);
 
   /// A Pod; mutable, because it lives.
@@ -58,10 +64,10 @@ final class FakeKubernetes {
     /// Whether it has what TLS between members takes.
     final boolean hasFiles;
 
-    final Set<String> initialPeerUrls;
     final String predecessor;
     final Spread.Avoided avoided;
-    Role role;
+    Set<String> initialPeerUrls = Set.of();
+    Role role = Role.LEARNER;
     boolean terminating;
     boolean finished;
     int node = -1;
@@ -94,15 +100,18 @@ final class FakeKubernetes {
       this.startsAs = step.startsAs();
       this.scheme = step.peerScheme();
       this.hasFiles = hasFiles;
-      this.initialPeerUrls =
-          step.initialCluster().stream()
-              .map(Step.InitialMember::peerUrl)
-              .collect(Collectors.toSet());
-      this.role = step.role();
       this.predecessor = step.predecessor();
       this.avoided = step.avoided();
       this.next = now.plusSeconds(2);
       this.runningSince = now;
+    }
+
+    /// Takes over what a step has written. A member ends as soon as its Pod is deleted.
+    void follow(PodState.Present written) {
+      initialPeerUrls = written.initialPeerUrls();
+      role = written.role();
+      terminating = written.terminating();
+      running &= !terminating;
     }
   }
 
@@ -168,6 +177,17 @@ final class FakeKubernetes {
       this.uid = uid;
       this.bytes = bytes;
     }
+
+    /// Takes over what a step has written, beside the StoreMember with this UID.
+    void follow(Claim claim, String memberUid) {
+      var written = (VolumeState.Present) claim.state();
+      askedBytes = written.bytes() == bytes ? askedBytes : written.bytes();
+      bytes = written.bytes();
+      terminating = written.terminating();
+      createdFor = written.found() ? "" : memberUid;
+      redundant = claim.redundant();
+      markedAsOtherData = claim.otherData();
+    }
   }
 
   /// Why the API rejected a write: it validates objects, and would say the same again.
@@ -178,10 +198,6 @@ final class FakeKubernetes {
       super(message);
     }
   }
-
-  /// A StoreMember.
-  record Recorded(
-      String uid, int serial, boolean seed, Instant createdAt, StoreMemberRecord record) {}
 
   final TreeMap<String, Pod> pods = new TreeMap<>();
   final TreeMap<String, Volume> volumes = new TreeMap<>();
@@ -241,15 +257,16 @@ final class FakeKubernetes {
   long largestVolume = LARGEST_VOLUME;
   boolean volumesGrow = true;
 
-  /// As an earlier operator left them: Kubernetes would delete them with the cluster.
-  boolean volumesAreOwned;
-
-  boolean hasFinalizer;
-  boolean reportedAsFormed;
-  boolean peerService;
-  boolean clientService;
-  OptionalInt budget = OptionalInt.empty();
-  BootstrapState bootstrapState = BootstrapState.ABSENT;
+  Supports supports =
+      new Supports(
+          false,
+          false,
+          List.of(),
+          OptionalInt.empty(),
+          BootstrapState.ABSENT,
+          false,
+          List.of(),
+          false);
   ClusterRecord clusterRecord = ClusterRecord.NONE;
   long stateVersion;
   private int uids;
@@ -257,7 +274,7 @@ final class FakeKubernetes {
   /// The StoreCluster is deleted, with its objects or without, and applied again. Volumes stay.
   void startOver(boolean orphan) {
     earlier.addAll(volumes.keySet());
-    earlierState = orphan ? bootstrapState : BootstrapState.ABSENT;
+    earlierState = orphan ? supports.bootstrapState() : BootstrapState.ABSENT;
     if (orphan) {
       earlier.addAll(storeMembers.keySet());
     } else {
@@ -268,11 +285,13 @@ final class FakeKubernetes {
             pod.running = false;
           });
     }
-    reportedAsFormed = false;
-    peerService = false;
-    clientService = false;
-    budget = OptionalInt.empty();
-    bootstrapState = BootstrapState.ABSENT;
+    supports =
+        supports
+            .withReportedAsFormed(false)
+            .withPeerService(false)
+            .withClientService(false)
+            .withDisruptionBudget(OptionalInt.empty())
+            .withBootstrapState(BootstrapState.ABSENT);
     clusterRecord = ClusterRecord.NONE;
     stateVersion++;
   }
@@ -280,8 +299,17 @@ final class FakeKubernetes {
   void inherit() {
     if (!earlier.isEmpty()) {
       earlier.clear();
-      bootstrapState = earlierState;
+      supports = supports.withBootstrapState(earlierState);
     }
+  }
+
+  void deleteClientService() {
+    supports = supports.withClientService(false);
+  }
+
+  /// As an earlier operator left them: Kubernetes would delete the volumes with the cluster.
+  void ownVolumes() {
+    supports = supports.withMislabelled(List.of(SOME_VOLUME));
   }
 
   String newUid() {

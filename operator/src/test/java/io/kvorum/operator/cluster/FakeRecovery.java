@@ -20,6 +20,7 @@ import io.kvorum.operator.model.RestoreJobState.Fallback;
 import io.kvorum.operator.model.RestoreRecord;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreMemberRecord;
+import io.kvorum.operator.model.effects.MemberObjects.Recorded;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -240,7 +241,7 @@ final class FakeRecovery {
   Set<String> unlabelled() {
     var names = new TreeSet<>(fencedVolumes.keySet());
     names.removeIf(name -> {
-      FakeKubernetes.Recorded recorded = kubernetes.storeMembers.get(name);
+      Recorded recorded = kubernetes.storeMembers.get(name);
       return recorded == null || recorded.record().volumeUid() == null;
     });
     return names;

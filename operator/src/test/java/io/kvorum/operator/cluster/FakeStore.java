@@ -1,13 +1,17 @@
 package io.kvorum.operator.cluster;
 
+import io.kvorum.operator.model.MemberHealth;
+import io.kvorum.operator.model.MemberListEntry;
 import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreAlarm;
+import io.kvorum.operator.model.effects.Effects;
+import io.kvorum.operator.model.effects.MemberListEffects;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -35,9 +39,13 @@ final class FakeStore {
     Entry start() {
       return new Entry(id, url, learner, true);
     }
+
+    MemberListEntry listed(MemberHealth health) {
+      return new MemberListEntry(id, started ? member : "", url, learner, health);
+    }
   }
 
-  private final TreeMap<Integer, Entry> list = new TreeMap<>();
+  private List<Entry> list = List.of();
   private final List<String> removed = new ArrayList<>();
   private final List<String> former = new ArrayList<>();
   final Set<StoreAlarm> alarms = new LinkedHashSet<>();
@@ -54,14 +62,12 @@ final class FakeStore {
       throw new AssertionError("a second cluster was formed by " + url);
     }
     formed = true;
-    ids++;
-    list.put(ids, new Entry("id" + ids, url, false, true));
+    list = List.of(new Entry(newId(), url, false, true));
   }
 
   /// A recovery: a new cluster of one member takes the place of this one. Returns that member's ID.
   String formAgain(String url) {
-    list.values().forEach(entry -> former.add(entry.id()));
-    list.clear();
+    list.forEach(entry -> former.add(entry.id()));
     alarms.clear();
     leader = null;
     formed = false;
@@ -74,11 +80,11 @@ final class FakeStore {
   }
 
   List<Entry> entries() {
-    return List.copyOf(list.values());
+    return list;
   }
 
   List<Entry> voters() {
-    var voters = new ArrayList<>(list.values());
+    var voters = new ArrayList<>(list);
     voters.removeIf(Entry::learner);
     return voters;
   }
@@ -93,7 +99,7 @@ final class FakeStore {
 
   /// A stream here would take a tenth of a simulation's time.
   Optional<Entry> find(Predicate<Entry> wanted) {
-    for (Entry entry : list.values()) {
+    for (Entry entry : list) {
       if (wanted.test(entry)) {
         return Optional.of(entry);
       }
@@ -119,15 +125,38 @@ final class FakeStore {
   }
 
   void started(String id) {
-    list.replaceAll((_, e) -> e.id().equals(id) ? e.start() : e);
+    list = list.stream().map(e -> e.id().equals(id) ? e.start() : e).toList();
   }
 
-  void addLearner(String url, List<String> connectedVoters, boolean oldRule, int maxLearners) {
+  private String newId() {
+    ids++;
+    return "id" + ids;
+  }
+
+  /// Makes a change that the rules below have admitted.
+  void apply(Step.OfMemberList step) {
+    List<Entry> before = list;
+    list =
+        MemberListEffects.apply(
+                before.stream().map(e -> e.listed(Effects.NOT_RUNNING)).toList(), step)
+            .stream()
+            .map(e ->
+                new Entry(
+                    byId(e.id()).isPresent() ? e.id() : newId(),
+                    e.peerUrl(),
+                    e.learner(),
+                    !e.name().isEmpty()))
+            .toList();
+    before.stream().map(Entry::id).filter(id -> byId(id).isEmpty()).forEach(removed::add);
+    leader = removed.contains(leader) ? null : leader;
+  }
+
+  void admitLearner(String url, List<String> connectedVoters, boolean oldRule, int maxLearners) {
     requireLeader();
     if (byUrl(url).isPresent()) {
       throw new Rejected("etcdserver: Peer URLs already exists");
     }
-    if (list.values().stream().filter(Entry::learner).count() >= maxLearners) {
+    if (list.stream().filter(Entry::learner).count() >= maxLearners) {
       throw new Rejected("etcdserver: too many learner members in cluster");
     }
     int n = voters().size();
@@ -135,11 +164,9 @@ final class FakeStore {
     if (connectedVoters.size() < needed) {
       throw new Rejected("etcdserver: unhealthy cluster");
     }
-    ids++;
-    list.put(ids, new Entry("id" + ids, url, true, false));
   }
 
-  void promote(String id, boolean caughtUp) {
+  void admitPromotion(String id, boolean caughtUp) {
     requireLeader();
     Entry entry = byId(id).orElseThrow(() -> new Rejected("etcdserver: member not found"));
     if (!entry.learner()) {
@@ -148,11 +175,9 @@ final class FakeStore {
     if (!caughtUp) {
       throw new Rejected("etcdserver: can only promote a learner member which is in sync");
     }
-    list.replaceAll(
-        (_, e) -> e.id().equals(id) ? new Entry(e.id(), e.url(), false, e.started()) : e);
   }
 
-  void remove(String id, List<String> runningVoters) {
+  void admitRemoval(String id, List<String> runningVoters) {
     requireLeader();
     Entry entry = byId(id).orElseThrow(() -> new Rejected("etcdserver: member not found"));
     int n = voters().size();
@@ -160,20 +185,14 @@ final class FakeStore {
     if (!entry.learner() && active && runningVoters.size() - 1 < 1 + (n - 1) / 2) {
       throw new Rejected("etcdserver: re-configuration failed due to not enough started members");
     }
-    list.values().removeIf(e -> e.id().equals(id));
-    removed.add(id);
-    if (id.equals(leader)) {
-      leader = null;
-    }
   }
 
-  void update(String id, String url) {
+  void admitUpdate(String id) {
     requireLeader();
     Entry entry = byId(id).orElseThrow(() -> new Rejected("etcdserver: member not found"));
     if (entry.learner()) {
       throw new AssertionError("MemberUpdate of a learner, which early servers promote by it");
     }
-    list.replaceAll((_, e) -> e.id().equals(id) ? new Entry(id, url, e.learner(), e.started()) : e);
   }
 
   void moveLeader(String to) {

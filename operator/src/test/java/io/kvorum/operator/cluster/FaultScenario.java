@@ -624,13 +624,13 @@ final class FaultScenario {
       case 16 -> startOver();
       // Not by an hour: set back by just the time that nobody looked, a clock hides that pause.
       case 17 -> world.skew = world.skew.plusMinutes(random.nextBoolean() ? 47 : -47);
-      case 18 -> world.kubernetes.clientService = false;
+      case 18 -> world.kubernetes.deleteClientService();
       case 19 -> world.kubernetes.mostPods = random.nextInt(1, 8);
       case 20 -> world.follow(random.nextBoolean(), random.nextBoolean() ? NEVER : List.of());
       case 21 -> breakVolume(volume -> volume.damaged = true);
       case 22 -> breakVolume(volume -> volume.unmountable = true);
       case 23 -> world.grow(2 * FakeKubernetes.LARGEST_VOLUME);
-      case 24 -> world.kubernetes.volumesAreOwned = true;
+      case 24 -> world.kubernetes.ownVolumes();
       default -> renew();
     }
   }

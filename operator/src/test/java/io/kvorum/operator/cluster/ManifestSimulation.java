@@ -274,7 +274,10 @@ final class ManifestSimulation {
         List.of(world.clusterId(), world.store.entries().size(), kubernetes.storeMembers.size()));
     state.put(
         "supports",
-        List.of(kubernetes.budget, kubernetes.hasFinalizer, world.recoveries.hasJobs()));
+        List.of(
+            kubernetes.supports.disruptionBudget(),
+            kubernetes.supports.hasFinalizer(),
+            world.recoveries.hasJobs()));
     return state;
   }
 

@@ -10,13 +10,13 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.StorageSpec;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.cluster.FakeKubernetes.Pod;
-import io.kvorum.operator.cluster.FakeKubernetes.Recorded;
 import io.kvorum.operator.cluster.FakeKubernetes.Volume;
 import io.kvorum.operator.cluster.status.Stall;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreMemberRecord;
+import io.kvorum.operator.model.effects.MemberObjects.Recorded;
 import io.kvorum.testkit.Seeds;
 import java.time.Duration;
 import java.util.List;
@@ -349,7 +349,7 @@ final class MixedVolumesSimulationTest {
       var create =
           new Step.CreatePod(
               PLANTED, Step.StartsAs.EXISTING, List.of(), Scheme.HTTP, PodState.Role.VOTER, "");
-      kubernetes.pods.put(PLANTED, new Pod(kubernetes.newUid(), "t1", false, create, world.now));
+      world.perform(create);
       IntStream.range(0, 10).forEach(_ -> world.tick(Duration.ofSeconds(1)));
     }
   }

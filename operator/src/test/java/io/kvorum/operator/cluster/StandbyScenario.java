@@ -30,7 +30,10 @@ final class StandbyScenario {
     if (!sim.gone) {
       fault();
       sim.round();
-      assertThat(!sim.fenced || Phases.takesWrites(sim.record) || sim.world.kubernetes.hasFinalizer)
+      assertThat(
+              !sim.fenced
+                  || Phases.takesWrites(sim.record)
+                  || sim.world.kubernetes.supports.hasFinalizer())
           .as("a finalizer guards the fence")
           .isTrue();
     }
