@@ -9,13 +9,12 @@ import io.fabric8.kubernetes.client.dsl.base.CustomResourceDefinitionContext;
 import io.fabric8.kubernetes.client.http.BasicBuilder;
 import io.fabric8.kubernetes.client.http.HttpRequest;
 import io.fabric8.kubernetes.client.http.Interceptor;
-import io.fabric8.kubernetes.client.server.mock.KubernetesCrudDispatcher;
-import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.fabric8.mockwebserver.Context;
-import io.fabric8.mockwebserver.MockWebServer;
 import io.fabric8.mockwebserver.http.MockResponse;
 import io.fabric8.mockwebserver.http.RecordedRequest;
+import io.fabric8.mockwebserver.http.Response;
+import io.fabric8.mockwebserver.http.WebSocket;
+import io.fabric8.mockwebserver.http.WebSocketListener;
 import io.javaoperatorsdk.operator.Operator;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Health;
@@ -43,10 +42,10 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -57,6 +56,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -73,9 +74,7 @@ final class ClusterReconcilerTest {
   /// Answers that are given once, each to the first request that matches.
   private final Queue<Incident> incidents = new ConcurrentLinkedQueue<>();
 
-  private final KubernetesMockServer server =
-      new KubernetesMockServer(
-          new Context(), new MockWebServer(), new HashMap<>(), new Api(), false);
+  @AutoClose private final CrudServer server = new CrudServer(this::fault);
 
   private final OperatorMetrics metrics = new OperatorMetrics(InstantSource.system());
 
@@ -99,52 +98,27 @@ final class ClusterReconcilerTest {
 
   record Incident(String request, MockResponse answer) {}
 
-  private final class Api extends KubernetesCrudDispatcher {
-    Api() {
-      super(
-          List.of(
-              new CustomResourceDefinitionContext.Builder()
-                  .withGroup("kvorum.io")
-                  .withVersion("v1beta1")
-                  .withKind("StoreCluster")
-                  .withPlural("storeclusters")
-                  .withStatusSubresource(true)
-                  .build()));
-    }
+  @BeforeEach
+  void serveStatuses() {
+    server.expectCustomResource(
+        CustomResourceDefinitionContext.fromCustomResourceType(StoreCluster.class));
+  }
 
-    @Override
-    public MockResponse dispatch(RecordedRequest request) {
-      onRequest.accept(request);
-      String line = request.getMethod() + " " + request.getPath();
-      for (Incident incident : List.copyOf(incidents)) {
-        if (line.matches(incident.request()) && incidents.remove(incident)) {
-          return incident.answer();
-        }
+  private Optional<MockResponse> fault(RecordedRequest request) {
+    onRequest.accept(request);
+    String line = request.getMethod() + " " + request.getPath();
+    for (Incident incident : List.copyOf(incidents)) {
+      if (line.matches(incident.request()) && incidents.remove(incident)) {
+        return Optional.of(incident.answer());
       }
-      if (line.contains("watch=true")) {
-        return line.matches(WATCH) && staleList.isEmpty() ? news() : endedWatch();
-      }
-      if (!staleList.isEmpty() && line.contains("/storeclusters?")) {
-        return endedWatch().setBody(staleList);
-      }
-      if (!staleList.isEmpty() && !acceptsStatus && line.matches(STATUS)) {
-        return failure(409);
-      }
-      return line.startsWith("PATCH") ? failure(422) : super.dispatch(request);
     }
-
-    /// The mock would find nothing by this field.
-    @Override
-    public MockResponse handleGet(String path) {
-      return super.handleGet(path.replaceFirst("fieldSelector=spec[^&]*&", ""));
+    if (!staleList.isEmpty() && line.contains("/storeclusters?")) {
+      return Optional.of(line.matches(WATCH) ? watch(_ -> {}) : ok(staleList));
     }
-
-    /// A watch tells the cluster as it is, and ends.
-    private MockResponse news() {
-      MockResponse found =
-          handleGet("/apis/kvorum.io/v1beta1/namespaces/default/storeclusters/demo");
-      return found.code() == 200 ? event("MODIFIED", found.getBody().readUtf8()) : endedWatch();
+    if (!staleList.isEmpty() && !acceptsStatus && line.matches(STATUS)) {
+      return Optional.of(failure(409));
     }
+    return line.startsWith("PATCH") ? Optional.of(failure(422)) : Optional.empty();
   }
 
   private static String status(int code) {
@@ -160,15 +134,24 @@ final class ClusterReconcilerTest {
     return new MockResponse().setResponseCode(code).setBody(status(code));
   }
 
-  private static MockResponse endedWatch() {
-    return new MockResponse().setResponseCode(200);
+  private static MockResponse ok(String body) {
+    return new MockResponse().setResponseCode(200).setBody(body);
   }
 
-  private static MockResponse event(String type, String object) {
-    return endedWatch().setBody("{\"type\":\"%s\",\"object\":%s}\n".formatted(type, object));
+  /// A watch that tells nothing but this.
+  private static MockResponse watch(Consumer<WebSocket> news) {
+    return new MockResponse()
+        .withWebSocketUpgrade(
+            new WebSocketListener() {
+              @Override
+              public void onOpen(WebSocket socket, Response opened) {
+                news.accept(socket);
+              }
+            });
   }
 
   static Stream<Named<Incident>> incidents() {
+    String tooOld = "{\"type\":\"ERROR\",\"object\":%s}".formatted(status(410));
     return Stream.of(
         Named.of("a conflict", new Incident(STATUS, failure(409))),
         Named.of(
@@ -177,8 +160,8 @@ final class ClusterReconcilerTest {
             "a slow failure",
             new Incident(
                 "GET .*/services/demo-peer", failure(503).setBodyDelay(Duration.ofMillis(50)))),
-        Named.of("a watch that ends", new Incident(WATCH, endedWatch())),
-        Named.of("a watch that is too old", new Incident(WATCH, event("ERROR", status(410)))));
+        Named.of("a watch that ends", new Incident(WATCH, watch(each -> each.close(1000, "")))),
+        Named.of("a watch that is too old", new Incident(WATCH, watch(each -> each.send(tooOld)))));
   }
 
   @ParameterizedTest
@@ -214,7 +197,6 @@ final class ClusterReconcilerTest {
   @Test
   void stop_letsNoRunningPassWrite() {
     hanging = ".*/secrets/.*";
-    server.init();
     try (KubernetesClient client = client()) {
       ClusterSettings settings =
           ClusterSettings.of(
@@ -237,8 +219,6 @@ final class ClusterReconcilerTest {
       stop.join();
 
       assertThat(writes).isEmpty();
-    } finally {
-      server.destroy();
     }
   }
 
@@ -373,7 +353,6 @@ final class ClusterReconcilerTest {
     awaitCause("{}", "a pass does not end", _ -> {});
   }
 
-  /// This API server's watches never tell of StoreMembers or claims.
   @Test
   void objectsThatTheCachesLack_areNotReportedAsLost() {
     run(
@@ -389,9 +368,8 @@ final class ClusterReconcilerTest {
           incidents.add(
               new Incident(
                   "GET .*/storemembers.*",
-                  new MockResponse()
-                      .setResponseCode(200)
-                      .setBody("{\"metadata\":{\"resourceVersion\":\"1\"},\"items\":[]}")));
+                  ok("{\"metadata\":{\"resourceVersion\":\"1\"},\"items\":[]}")));
+          incidents.add(new Incident("GET .*/storemembers.*watch=true.*", watch(_ -> {})));
         },
         (client, operator) -> {
           skipUntil(operator, "there is a status", () -> statusOf(client).health() != null);
@@ -458,7 +436,6 @@ final class ClusterReconcilerTest {
   /// Without leader election, one controller's passes begin while another one still starts.
   @Test
   void write_duringTheStart_waitsForIt() {
-    server.init();
     try (KubernetesClient client = client()) {
       var guard = new WriteGuard(client, null, System::nanoTime);
       var write = new FutureTask<>(guard::check, true);
@@ -477,8 +454,6 @@ final class ClusterReconcilerTest {
       } finally {
         operator.stop();
       }
-    } finally {
-      server.destroy();
     }
   }
 
@@ -498,19 +473,15 @@ final class ClusterReconcilerTest {
             }
           }
         };
-    KubernetesClient client =
-        server.createClient(
-            new SharedJson()
-                .andThen(builder ->
-                    builder.withHttpClientBuilderConsumer(
-                        http -> http.addOrReplaceInterceptor("hold", hold))));
-    client.getConfiguration().setOnlyHttpWatches(true);
-    return client;
+    return server.createClient(
+        new SharedJson()
+            .andThen(builder ->
+                builder.withHttpClientBuilderConsumer(
+                    http -> http.addOrReplaceInterceptor("hold", hold))));
   }
 
   private void run(
       Consumer<KubernetesClient> before, BiConsumer<KubernetesClient, Operator> meanwhile) {
-    server.init();
     try (KubernetesClient client = client()) {
       client.getConfiguration().setRequestRetryBackoffLimit(0);
       client.getConfiguration().setWatchReconnectInterval(200);
@@ -523,8 +494,6 @@ final class ClusterReconcilerTest {
         released.complete(true);
         operator.stop();
       }
-    } finally {
-      server.destroy();
     }
   }
 

@@ -13,6 +13,8 @@ import io.fabric8.mockwebserver.http.WebSocketListener;
 import io.vertx.core.Vertx;
 import java.util.HashMap;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
 
 /// A running mock API server that stores objects, for tests that watch them.
 ///
@@ -20,7 +22,12 @@ import java.util.Objects;
 /// loop, which waits for the sender to end. Here the event loop sends the events.
 public final class CrudServer extends KubernetesMockServer implements AutoCloseable {
   public CrudServer() {
-    super(new Context(), new MockWebServer(), new HashMap<>(), new Resources(), false);
+    this(_ -> Optional.empty());
+  }
+
+  /// @param faults sees each request first, on the server's only thread, and may answer it
+  CrudServer(Function<RecordedRequest, Optional<MockResponse>> faults) {
+    super(new Context(), new MockWebServer(), new HashMap<>(), new Resources(faults), false);
     init();
   }
 
@@ -35,6 +42,23 @@ public final class CrudServer extends KubernetesMockServer implements AutoClosea
   }
 
   private static final class Resources extends KubernetesCrudDispatcher {
+    private final Function<RecordedRequest, Optional<MockResponse>> faults;
+
+    Resources(Function<RecordedRequest, Optional<MockResponse>> faults) {
+      this.faults = faults;
+    }
+
+    @Override
+    public MockResponse dispatch(RecordedRequest request) {
+      return faults.apply(request).orElseGet(() -> super.dispatch(request));
+    }
+
+    /// The mock would find nothing by a field of the spec.
+    @Override
+    public MockResponse handleGet(String path) {
+      return super.handleGet(path.replaceFirst("fieldSelector=spec[^&]*&", ""));
+    }
+
     @Override
     public MockResponse handleWatch(String path) {
       MockResponse response = super.handleWatch(path);

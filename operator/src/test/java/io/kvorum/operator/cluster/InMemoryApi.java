@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -34,6 +35,7 @@ import java.util.stream.Stream;
 /// operator's caches, which never lag. It answers on the caller's thread, so a run is repeatable.
 final class InMemoryApi implements CheckedHttpClient.Check, ClusterCaches {
   private static final KubernetesSerialization JSON = new KubernetesSerialization();
+  private static final Map<Class<?>, String> PLURALS = new ConcurrentHashMap<>();
   private static final KubernetesClient UNCONNECTED = KubernetesClients.of(Config.empty());
 
   private final InstantSource clock;
@@ -210,21 +212,32 @@ final class InMemoryApi implements CheckedHttpClient.Check, ClusterCaches {
 
   void create(Class<? extends HasMetadata> type, String yaml) {
     HasMetadata object = JSON.unmarshal(yaml, type);
-    create(HasMetadata.getPlural(type), JSON.convertValue(object, ObjectNode.class));
+    create(plural(type), JSON.convertValue(object, ObjectNode.class));
   }
 
   void patch(Class<? extends HasMetadata> type, String name, String yaml) {
-    String key = HasMetadata.getPlural(type) + "/" + name;
+    String key = plural(type) + "/" + name;
     ObjectNode there = Objects.requireNonNull(objects.get(key));
     store(key, merge(there.deepCopy(), JSON.unmarshal("---\n" + yaml, ObjectNode.class)));
   }
 
+  /// Creates or replaces the object. The caches keep this very instance.
+  void put(HasMetadata object) {
+    remove(object);
+    create(plural(object.getClass()), JSON.convertValue(object, ObjectNode.class));
+    parsed.put(Integer.toString(version), object);
+  }
+
   void remove(HasMetadata object) {
-    objects.remove(object.getPlural() + "/" + object.getMetadata().getName());
+    objects.remove(plural(object.getClass()) + "/" + object.getMetadata().getName());
+  }
+
+  private static String plural(Class<?> type) {
+    return PLURALS.computeIfAbsent(type, HasMetadata::getPlural);
   }
 
   void deleteAll(Class<? extends HasMetadata> type) {
-    String plural = HasMetadata.getPlural(type);
+    String plural = plural(type);
     objects.subMap(plural + "/", plural + "0").clear();
   }
 
@@ -233,7 +246,7 @@ final class InMemoryApi implements CheckedHttpClient.Check, ClusterCaches {
   }
 
   <T extends HasMetadata> List<T> list(Class<T> type) {
-    return all(HasMetadata.getPlural(type)).map(each -> parse(each, type)).toList();
+    return all(plural(type)).map(each -> parse(each, type)).toList();
   }
 
   private <T extends HasMetadata> T parse(ObjectNode object, Class<T> type) {
@@ -265,7 +278,7 @@ final class InMemoryApi implements CheckedHttpClient.Check, ClusterCaches {
 
   @Override
   public <T extends HasMetadata> Optional<T> get(Class<T> type, String namespace, String name) {
-    return Optional.ofNullable(objects.get(HasMetadata.getPlural(type) + "/" + name))
+    return Optional.ofNullable(objects.get(plural(type) + "/" + name))
         .map(each -> parse(each, type));
   }
 

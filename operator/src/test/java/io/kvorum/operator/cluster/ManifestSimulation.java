@@ -10,7 +10,9 @@ import io.fabric8.kubernetes.api.model.PersistentVolumeClaimBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.fabric8.kubernetes.api.model.Service;
+import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.http.HttpRequest;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
@@ -25,6 +27,7 @@ import io.kvorum.crds.StoreState;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.certificates.CertificateObserver;
 import io.kvorum.operator.certificates.ForeignCa;
+import io.kvorum.operator.cluster.InMemoryApi.Answer;
 import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.cluster.status.StepResult;
 import io.kvorum.operator.jobs.CtlJob;
@@ -46,6 +49,7 @@ import io.kvorum.operator.objects.PodTemplate;
 import io.kvorum.operator.recovery.VolumeJobs;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -68,6 +72,7 @@ final class ManifestSimulation {
   private static final Duration IDLE = Duration.ofSeconds(3);
   private static final Duration LONGEST_IDLE = Duration.ofSeconds(50);
   private static final int MOST_PASSES = 1_000;
+  private static final String NOT_ADMITTED = "it is not admitted";
   private static final Map<String, String> FOREIGN_CERTIFICATE = ForeignCa.issue(Demo.settings(""));
 
   // Building these again for each simulation would take most of its time.
@@ -75,7 +80,8 @@ final class ManifestSimulation {
   private static final Map<List<Object>, Pod> PODS = new ConcurrentHashMap<>();
 
   final ClusterSimulation world;
-  final FakeApiServer api = new FakeApiServer();
+  private final InMemoryApi api = new InMemoryApi(InstantSource.fixed(Instant.EPOCH));
+  private final KubernetesClient client = api.client();
   private final FakeKubernetes kubernetes;
   private final BiFunction<DesiredState, ObservedState, Step> planner;
 
@@ -83,9 +89,9 @@ final class ManifestSimulation {
   private final Map<String, ClusterSettings> origins = new HashMap<>();
 
   private final boolean hasCertificates;
-  private final PodDryRun dryRun = new PodDryRun(api.client);
+  private final PodDryRun dryRun = new PodDryRun(client);
   private @Nullable List<Pod> checkedPods;
-  private CertificateObserver certificateObserver = new CertificateObserver(api.client, () -> 1);
+  private CertificateObserver certificateObserver = new CertificateObserver(client, () -> 1);
   private @Nullable CertificateState certificates;
   private List<Service> services = List.of();
   private Optional<Finding> podRejection = Optional.empty();
@@ -115,6 +121,7 @@ final class ManifestSimulation {
     world.space.diskBytes = kubernetes.largestVolume;
     world.space.writeBytes = 1;
 
+    api.faults = this::receive;
     provide();
     follow(settings);
   }
@@ -130,14 +137,14 @@ final class ManifestSimulation {
 
   /// Creates the objects that valid values refer to.
   private void provide() {
-    api.put(
+    put(
         new SecretBuilder()
             .withNewMetadata()
             .withName("given")
             .endMetadata()
             .withData(FOREIGN_CERTIFICATE)
             .build());
-    api.put(
+    put(
         new PersistentVolumeClaimBuilder()
             .withNewMetadata()
             .withName("given")
@@ -147,7 +154,33 @@ final class ManifestSimulation {
     StoreBackup backup = object(StoreBackup.class, SpecEdit.base("StoreBackup"));
     backup.getMetadata().setName("given");
     backup.setStatus(StoreBackupStatus.EMPTY.in(RunPhase.SUCCEEDED, List.of(), null, null));
-    api.put(backup);
+    put(backup);
+  }
+
+  private void put(HasMetadata object) {
+    if (!FakeInfrastructure.admits(object)) {
+      throw new FakeKubernetes.Forbidden(NOT_ADMITTED);
+    }
+    api.put(object);
+  }
+
+  /// Admission sees the operator's writes first. cert-manager answers at once if the issuer exists.
+  private Optional<Answer> receive(HttpRequest request) {
+    if (request.method().equals("GET")) {
+      return Optional.empty();
+    }
+    HasMetadata object = Serialization.unmarshal(request.bodyString());
+    if (!FakeInfrastructure.admits(object)) {
+      return Optional.of(Answer.failure(422, NOT_ADMITTED));
+    }
+    if (object instanceof GenericKubernetesResource && !FakeInfrastructure.isMissing(object)) {
+      put(
+          new SecretBuilder()
+              .withMetadata(object.getMetadata())
+              .withData(FOREIGN_CERTIFICATE)
+              .build());
+    }
+    return Optional.empty();
   }
 
   static ClusterSettings settings(JsonNode spec) {
@@ -175,7 +208,7 @@ final class ManifestSimulation {
   }
 
   void create(StoreOperation operation) {
-    api.put(operation);
+    put(operation);
     if (OperationMapper.cluster(operation).equals("demo")) {
       OperationMapper.requests(List.of(operation))
           .forEach(each -> kubernetes.requests.put(each.name(), each));
@@ -294,18 +327,18 @@ final class ManifestSimulation {
   }
 
   Pod pod(String name) {
-    return api.get(Pod.class, name).orElseThrow();
+    return api.get(Pod.class, "default", name).orElseThrow();
   }
 
   private PersistentVolumeClaim claim(String name) {
-    return api.get(PersistentVolumeClaim.class, name).orElseThrow();
+    return api.get(PersistentVolumeClaim.class, "default", name).orElseThrow();
   }
 
   private ObservedState observe() {
     followVolumes();
     List<Pod> pods = kubernetes.pods.keySet().stream().map(this::pod).toList();
     if (certificates == null) {
-      certificateObserver = new CertificateObserver(api.client, () -> 1);
+      certificateObserver = new CertificateObserver(client, () -> 1);
       certificates =
           hasCertificates
               ? certificateObserver.observe(settings, pods, Instant.now())
@@ -405,9 +438,10 @@ final class ManifestSimulation {
 
   private void write(Step step) {
     switch (step) {
-      case Step.ApplyPeerService _ -> api.put(services.getFirst());
-      case Step.ApplyClientService _ -> api.put(services.getLast());
-      case Step.DeleteService(var name, var _) -> api.delete(Service.class, name::equals);
+      case Step.ApplyPeerService _ -> put(services.getFirst());
+      case Step.ApplyClientService _ -> put(services.getLast());
+      case Step.DeleteService(var name, var _) ->
+          api.get(Service.class, "default", name).ifPresent(api::remove);
       case Step.UpdateCertificates update -> update(update);
       case Step.UpdateMetadata update -> repair(update);
       case Step.CreateVolume volume -> create(step, volume);
@@ -427,21 +461,11 @@ final class ManifestSimulation {
     world.performInTime(step, kubernetes.stateVersion);
   }
 
-  /// cert-manager answers at once if the issuer exists.
   private void update(Step.UpdateCertificates step) {
     certificates = null;
     if (certificateObserver.steps(settings).perform(step)
         instanceof StepOutcome.Rejected(String why, var _, var _)) {
       throw new FakeKubernetes.Forbidden(why);
-    }
-    for (GenericKubernetesResource request : api.list(GenericKubernetesResource.class)) {
-      if (!FakeInfrastructure.isMissing(request)) {
-        api.put(
-            new SecretBuilder()
-                .withMetadata(request.getMetadata())
-                .withData(FOREIGN_CERTIFICATE)
-                .build());
-      }
     }
   }
 
@@ -449,16 +473,16 @@ final class ManifestSimulation {
     String name = step.object().name();
     simulate(step);
     if (step.object().kind() == ObservedState.ObjectName.Kind.POD) {
-      api.put(pod(name).edit().withMetadata(Labels.inherit(settings, pod(name))).build());
+      put(pod(name).edit().withMetadata(Labels.inherit(settings, pod(name))).build());
     } else if (kubernetes.volumes.containsKey(name)) {
-      api.put(claim(name).edit().withMetadata(Labels.inherit(settings, claim(name))).build());
+      put(claim(name).edit().withMetadata(Labels.inherit(settings, claim(name))).build());
     }
   }
 
   private void create(Step step, Step.CreateVolume create) {
     PersistentVolumeClaim claim =
         ClusterObjects.volume(settings, create.member(), create.bytes(), create.peerScheme());
-    api.put(claim);
+    put(claim);
     simulate(step);
     Objects.requireNonNull(world.recoveries.volume(create.member())).lacksClass =
         FakeInfrastructure.isMissing(claim.getSpec());
@@ -471,7 +495,7 @@ final class ManifestSimulation {
       throw new FakeKubernetes.Forbidden(fault.get());
     }
     Pod real = build(used, create);
-    api.put(real);
+    put(real);
     simulate(step);
     origins.put(name, used);
     FakeKubernetes.Pod pod =
@@ -489,8 +513,8 @@ final class ManifestSimulation {
   private void create(Step.CreateJob step) {
     StoreState state = Demo.state(kubernetes.clusterRecord);
     state.getMetadata().setName("demo");
-    api.put(state);
-    switch (new VolumeJobs(api.client, settings).fill(step)) {
+    put(state);
+    switch (new VolumeJobs(client, settings).fill(step)) {
       case VolumeJobs.Draft.Impossible(String why) -> throw new FakeKubernetes.Forbidden(why);
       case VolumeJobs.Draft.Ready(CtlJob job) -> {
         world.recoveries.jobsAreBlocked = !FakeInfrastructure.starts(job);
