@@ -1,5 +1,6 @@
 package io.kvorum.operator.model;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 
 /// A member's response to a status request.
@@ -8,6 +9,7 @@ public sealed interface MemberHealth {
   /// The member responds. `leaderId` is empty if it has no leader. `degradation` is the member's
   /// evidence that it serves much worse than its peers, or empty. `closed` is whether it rejects
   /// all clients until its accounts are set up. `version` is empty if it is unknown.
+  @RecordBuilder
   record Up(
       String memberId,
       String leaderId,
@@ -20,7 +22,7 @@ public sealed interface MemberHealth {
       boolean closed,
       String version,
       List<IncompatiblePeer> incompatiblePeers)
-      implements MemberHealth {
+      implements MemberHealth, MemberHealthUpBuilder.With {
     /// A member that reports no statistics and no alarm.
     public Up(String memberId, String leaderId, boolean learner) {
       this(
@@ -35,36 +37,6 @@ public sealed interface MemberHealth {
           false,
           "",
           List.of());
-    }
-
-    public Up withLeaderId(String next) {
-      return new Up(
-          memberId,
-          next,
-          learner,
-          space,
-          alarms,
-          dataHash,
-          clusterId,
-          degradation,
-          closed,
-          version,
-          incompatiblePeers);
-    }
-
-    public Up withLearner(boolean next) {
-      return new Up(
-          memberId,
-          leaderId,
-          next,
-          space,
-          alarms,
-          dataHash,
-          clusterId,
-          degradation,
-          closed,
-          version,
-          incompatiblePeers);
     }
   }
 

@@ -1,8 +1,10 @@
 package io.kvorum.operator.model;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 
 /// A member that has a StoreMember, with the state of its Pod, its volume and its process.
+@RecordBuilder
 public record ObservedMember(
     String name,
     String uid,
@@ -12,19 +14,8 @@ public record ObservedMember(
     StoreMemberRecord record,
     PodState pod,
     ReadResult<VolumeState> volume,
-    MemberHealth health) {
-
-  public ObservedMember withPod(PodState next) {
-    return new ObservedMember(name, uid, serial, seed, createdAt, record, next, volume, health);
-  }
-
-  public ObservedMember withVolume(ReadResult<VolumeState> next) {
-    return new ObservedMember(name, uid, serial, seed, createdAt, record, pod, next, health);
-  }
-
-  public ObservedMember withHealth(MemberHealth next) {
-    return new ObservedMember(name, uid, serial, seed, createdAt, record, pod, volume, next);
-  }
+    MemberHealth health)
+    implements ObservedMemberBuilder.With {
 
   /// The zone that its Pod runs in; empty if that is unknown.
   public String zone() {

@@ -1,6 +1,7 @@
 package io.kvorum.operator.model;
 
 import io.kvorum.crds.Finding;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// read linearizably. `requests` are the unfinished StoreOperations, oldest first. `nodes` is empty
 /// if the operator may not read them. `generation` is that of the StoreCluster. `schedules` are
 /// read only while `spec.replicas` is 0.
+@RecordBuilder
 public record ObservedState(
     Instant now,
     ClusterRecord clusterRecord,
@@ -32,178 +34,8 @@ public record ObservedState(
     Map<String, NodeView> nodes,
     ObservedStandby standby,
     long generation,
-    ReadResult<List<Schedule>> schedules) {
-
-  public ObservedState withNow(Instant next) {
-    return new ObservedState(
-        next,
-        clusterRecord,
-        supports,
-        members,
-        membership,
-        clusterId,
-        leftovers,
-        rejected,
-        requests,
-        recovery,
-        certificates,
-        nodes,
-        standby,
-        generation,
-        schedules);
-  }
-
-  public ObservedState withClusterRecord(ClusterRecord next) {
-    return new ObservedState(
-        now,
-        next,
-        supports,
-        members,
-        membership,
-        clusterId,
-        leftovers,
-        rejected,
-        requests,
-        recovery,
-        certificates,
-        nodes,
-        standby,
-        generation,
-        schedules);
-  }
-
-  public ObservedState withSupports(Supports next) {
-    return new ObservedState(
-        now,
-        clusterRecord,
-        next,
-        members,
-        membership,
-        clusterId,
-        leftovers,
-        rejected,
-        requests,
-        recovery,
-        certificates,
-        nodes,
-        standby,
-        generation,
-        schedules);
-  }
-
-  public ObservedState withMembers(List<ObservedMember> next) {
-    return new ObservedState(
-        now,
-        clusterRecord,
-        supports,
-        next,
-        membership,
-        clusterId,
-        leftovers,
-        rejected,
-        requests,
-        recovery,
-        certificates,
-        nodes,
-        standby,
-        generation,
-        schedules);
-  }
-
-  public ObservedState withMembership(ReadResult<List<MemberListEntry>> next) {
-    return new ObservedState(
-        now,
-        clusterRecord,
-        supports,
-        members,
-        next,
-        clusterId,
-        leftovers,
-        rejected,
-        requests,
-        recovery,
-        certificates,
-        nodes,
-        standby,
-        generation,
-        schedules);
-  }
-
-  public ObservedState withClusterId(String next) {
-    return new ObservedState(
-        now,
-        clusterRecord,
-        supports,
-        members,
-        membership,
-        next,
-        leftovers,
-        rejected,
-        requests,
-        recovery,
-        certificates,
-        nodes,
-        standby,
-        generation,
-        schedules);
-  }
-
-  public ObservedState withLeftovers(Leftovers next) {
-    return new ObservedState(
-        now,
-        clusterRecord,
-        supports,
-        members,
-        membership,
-        clusterId,
-        next,
-        rejected,
-        requests,
-        recovery,
-        certificates,
-        nodes,
-        standby,
-        generation,
-        schedules);
-  }
-
-  public ObservedState withRequests(List<OperationRequest> next) {
-    return new ObservedState(
-        now,
-        clusterRecord,
-        supports,
-        members,
-        membership,
-        clusterId,
-        leftovers,
-        rejected,
-        next,
-        recovery,
-        certificates,
-        nodes,
-        standby,
-        generation,
-        schedules);
-  }
-
-  public ObservedState withStandby(ObservedStandby next) {
-    return new ObservedState(
-        now,
-        clusterRecord,
-        supports,
-        members,
-        membership,
-        clusterId,
-        leftovers,
-        rejected,
-        requests,
-        recovery,
-        certificates,
-        nodes,
-        next,
-        generation,
-        schedules);
-  }
+    ReadResult<List<Schedule>> schedules)
+    implements ObservedStateBuilder.With {
 
   /// The volumes that have no StoreMember, from this cluster and from previous ones.
   public List<String> existingVolumes() {
@@ -249,6 +81,7 @@ public record ObservedState(
   /// @param formerServices the client Services with an earlier name
   /// @param mislabelled the objects that lack a label, or have the wrong owner
   /// @param reportedAsFormed whether the StoreCluster's status has a cluster ID
+  @RecordBuilder
   public record Supports(
       boolean peerService,
       boolean clientService,
@@ -257,104 +90,8 @@ public record ObservedState(
       BootstrapState bootstrapState,
       boolean hasFinalizer,
       List<ObjectName> mislabelled,
-      boolean reportedAsFormed) {
-
-    public Supports withPeerService(boolean next) {
-      return new Supports(
-          next,
-          clientService,
-          formerServices,
-          disruptionBudget,
-          bootstrapState,
-          hasFinalizer,
-          mislabelled,
-          reportedAsFormed);
-    }
-
-    public Supports withClientService(boolean next) {
-      return new Supports(
-          peerService,
-          next,
-          formerServices,
-          disruptionBudget,
-          bootstrapState,
-          hasFinalizer,
-          mislabelled,
-          reportedAsFormed);
-    }
-
-    public Supports withFormerServices(List<String> next) {
-      return new Supports(
-          peerService,
-          clientService,
-          next,
-          disruptionBudget,
-          bootstrapState,
-          hasFinalizer,
-          mislabelled,
-          reportedAsFormed);
-    }
-
-    public Supports withDisruptionBudget(OptionalInt next) {
-      return new Supports(
-          peerService,
-          clientService,
-          formerServices,
-          next,
-          bootstrapState,
-          hasFinalizer,
-          mislabelled,
-          reportedAsFormed);
-    }
-
-    public Supports withBootstrapState(BootstrapState next) {
-      return new Supports(
-          peerService,
-          clientService,
-          formerServices,
-          disruptionBudget,
-          next,
-          hasFinalizer,
-          mislabelled,
-          reportedAsFormed);
-    }
-
-    public Supports withHasFinalizer(boolean next) {
-      return new Supports(
-          peerService,
-          clientService,
-          formerServices,
-          disruptionBudget,
-          bootstrapState,
-          next,
-          mislabelled,
-          reportedAsFormed);
-    }
-
-    public Supports withMislabelled(List<ObjectName> next) {
-      return new Supports(
-          peerService,
-          clientService,
-          formerServices,
-          disruptionBudget,
-          bootstrapState,
-          hasFinalizer,
-          next,
-          reportedAsFormed);
-    }
-
-    public Supports withReportedAsFormed(boolean next) {
-      return new Supports(
-          peerService,
-          clientService,
-          formerServices,
-          disruptionBudget,
-          bootstrapState,
-          hasFinalizer,
-          mislabelled,
-          next);
-    }
-  }
+      boolean reportedAsFormed)
+      implements ObservedStateSupportsBuilder.With {}
 
   /// An object of the cluster.
   public record ObjectName(Kind kind, String name) {
