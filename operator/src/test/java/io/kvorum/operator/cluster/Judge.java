@@ -13,7 +13,9 @@ import io.kvorum.operator.model.Step;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.operator.store.AdminClient;
+import io.kvorum.testkit.Await;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -22,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +35,8 @@ import org.junit.platform.commons.support.ReflectionSupport;
 final class Judge {
   /// Enough for a deleted Pod to have a successor when the deletion is repeated.
   private static final int REPEATS = 3;
+
+  private static final Duration BOUND = Duration.ofMinutes(2);
 
   /// Only a recovery reads these, and the model predicts none.
   private static final Set<String> UNPREDICTED =
@@ -110,9 +115,19 @@ final class Judge {
     return api.list(StoreCluster.class).getFirst();
   }
 
+  /// Waits until the members answer. A call's deadline is in real time, which no model predicts.
   private ClusterView observe(ClusterSettings settings) {
-    return observer.observe(
-        cluster(), settings, new Observer.Environment(CertificateState.NONE, Map.of()));
+    var around = new Observer.Environment(CertificateState.NONE, Map.of());
+    var view = new AtomicReference<ClusterView>();
+    Await.until(
+        "no call to a member times out",
+        BOUND,
+        () -> {
+          ClusterView seen = observer.observe(cluster(), settings, around);
+          view.set(seen);
+          return !seen.observed().toString().contains("request timed out");
+        });
+    return Objects.requireNonNull(view.get());
   }
 
   private ObservedState perform(ClusterSettings settings, ObservedState before, Decided decided) {
