@@ -13,6 +13,7 @@ import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.http.HttpRequest;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
@@ -72,6 +73,7 @@ final class ManifestSimulation {
   private static final Duration IDLE = Duration.ofSeconds(3);
   private static final Duration LONGEST_IDLE = Duration.ofSeconds(50);
   private static final int MOST_PASSES = 1_000;
+  private static final KubernetesSerialization JSON = new KubernetesSerialization();
   private static final String NOT_ADMITTED = "it is not admitted";
   private static final Map<String, String> FOREIGN_CERTIFICATE = ForeignCa.issue(Demo.settings(""));
 
@@ -169,7 +171,7 @@ final class ManifestSimulation {
     if (request.method().equals("GET")) {
       return Optional.empty();
     }
-    HasMetadata object = Serialization.unmarshal(request.bodyString());
+    HasMetadata object = JSON.unmarshal(request.bodyString());
     if (!FakeInfrastructure.admits(object)) {
       return Optional.of(Answer.failure(422, NOT_ADMITTED));
     }

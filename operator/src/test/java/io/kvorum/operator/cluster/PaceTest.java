@@ -166,7 +166,7 @@ final class PaceTest {
 
     for (int percent = 0; percent < 3; percent++) {
       ObservedState observed =
-          Demo.observed(CertificateState.NONE).at(Instant.ofEpochSecond(20L * percent));
+          Demo.observed(CertificateState.NONE).withNow(Instant.ofEpochSecond(20L * percent));
       var s = new Situation(Demo.settings("").desired(), observed);
       lengths.add(pace.atRest(s, new Step.Wait(percent + "%"), TEN_MINUTES, _ -> "").length());
     }
