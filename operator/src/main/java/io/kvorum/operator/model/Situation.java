@@ -633,20 +633,20 @@ public final class Situation {
   }
 
   /// Whether to add a second learner before the first gets its Pod, so that both start together. A
-  /// joining member must list all other members, and only a cluster with one voter accepts two
-  /// additions in a row.
+  /// joining member must list all other members.
   public boolean awaitsSecondLearner() {
-    if (desired.maxLearners() < 2 || listedMembers.size() != 2 || learners().size() != 1) {
+    if (desired.maxLearners() < 2 || learners().size() != 1) {
       return false;
     }
     ObservedMember first = learners().getFirst().member();
-    return size() > 2
+    return voters.size() + 2 <= size()
         && learners().getFirst().entry().name().isEmpty()
         && first != null
         && first.pod() instanceof PodState.Absent
         && DataSafety.hasData(first)
         && observed.rejected().steps().isEmpty()
-        && change(Change.Shrink.class).isEmpty()
+        && healthyVoters() == voters.size()
+        && change(Change.Grow.class).isPresent()
         && operationIsYoungerThan(SECOND_LEARNER_LIMIT);
   }
 
