@@ -58,8 +58,7 @@ public record StoreBackupStatus(
     @JsonPropertyDescription(
             "True if the status was lost, and this one comes from the annotation kvorum.io/saved-status. Whoever may edit the StoreBackup can write that, so no schedule counts this result.")
         @Nullable Boolean unconfirmed) {
-  public static final StoreBackupStatus EMPTY =
-      StoreBackupStatusBuilder.builder().build();
+  public static final StoreBackupStatus EMPTY = StoreBackupStatusBuilder.builder().build();
 
   /// What a backup holds.
   public enum Saved implements ApiName {

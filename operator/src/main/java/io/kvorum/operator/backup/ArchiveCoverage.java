@@ -35,8 +35,7 @@ public record ArchiveCoverage(
             && last != null
             && result.oldestRevision() != null
             && result.oldestRevision() >= last.revision();
-    return new ArchiveCoverage(
-        clusterId, location, result.result(), aged ? null : last);
+    return new ArchiveCoverage(clusterId, location, result.result(), aged ? null : last);
   }
 
   @Nullable BackupVerification verification() {

@@ -106,8 +106,7 @@ final class AdoptionRules {
     }
     return earlier.volumes().isEmpty()
         ? new Step.UpdateClusterState(
-            s.formed(null)
-                .begin(new Change.Adopt(volumes.getFirst()), s.observed().now(), reason),
+            s.formed(null).begin(new Change.Adopt(volumes.getFirst()), s.observed().now(), reason),
             "starting the cluster from its existing volumes")
         : new Step.AdoptMembers(reason);
   }

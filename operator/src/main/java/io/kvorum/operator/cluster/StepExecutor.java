@@ -392,7 +392,9 @@ public final class StepExecutor {
     HasMetadata there = claim.get();
     if (there != null && there.getMetadata().getUid().equals(record.volumeUid())) {
       ObjectNode patch = object();
-      patch.withObject("/metadata/annotations").put(Labels.PEER_SCHEME, Scheme.of(record.peerUrl()).text());
+      patch
+          .withObject("/metadata/annotations")
+          .put(Labels.PEER_SCHEME, Scheme.of(record.peerUrl()).text());
       recent.wrote(claim.patch(merge(), patch.toString()));
     }
   }
@@ -413,10 +415,7 @@ public final class StepExecutor {
         .flatMap(member -> Stream.ofNullable(member.record().volumeUid()))
         .forEach(uid ->
             annotate(
-                settings.naming().namespace(),
-                name,
-                uid,
-                object().putNull(Labels.AWAITS_RESTORE)));
+                settings.naming().namespace(), name, uid, object().putNull(Labels.AWAITS_RESTORE)));
   }
 
   private StepOutcome annotate(String namespace, String claim, String uid, ObjectNode annotations) {

@@ -80,8 +80,8 @@ public final class MoveRules {
 
   private static Stream<ObservedMember> outdated(Situation s) {
     return s.spread().voters().stream()
-        .filter(member ->
-            member.pod() instanceof PodState.Present pod && s.isOutdated(member, pod));
+        .filter(
+            member -> member.pod() instanceof PodState.Present pod && s.isOutdated(member, pod));
   }
 
   /// Begins the first move that is due. It may take over the successor of a less urgent one, or any

@@ -58,7 +58,8 @@ public final class RecordRules {
                     .noneMatch(listed -> hasName(s, listed, running.member())))
         .map(done ->
             new Step.UpdateClusterState(
-                s.clusterRecord().withLastReplacement(done), "recording the replacement of " + done.member()));
+                s.clusterRecord().withLastReplacement(done),
+                "recording the replacement of " + done.member()));
   }
 
   public static Stream<Step> remember(Situation s, ObservedMember member) {

@@ -125,8 +125,7 @@ public final class RepairRules {
       return Optional.empty();
     }
     Optional<Step> unrestrict = unrestrict(s, member, pod);
-    if (unrestrict.isPresent()
-        && (member.record().phase().votes() || s.lacksVoter())) {
+    if (unrestrict.isPresent() && (member.record().phase().votes() || s.lacksVoter())) {
       return unrestrict;
     }
     boolean down = !member.answers() && !pod.ready();

@@ -76,7 +76,9 @@ public final class ReplacementRules {
     if (!diagnosis.dataIsLost()) {
       String name = successor.get();
       Optional<Step> preparation =
-          failed.healthy() || holdsCapacity(failed) ? MembershipRules.prepare(s, name) : place(s, name);
+          failed.healthy() || holdsCapacity(failed)
+              ? MembershipRules.prepare(s, name)
+              : place(s, name);
       if (preparation.isPresent()) {
         return preparation.get();
       }

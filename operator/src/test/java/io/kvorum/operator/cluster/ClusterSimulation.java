@@ -66,8 +66,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// A Kubernetes and a store in one thread under one clock, in which steps have their effects.
-/// Those that [Effects] predicts come from its parts. This class adds faults, delays, and what no
+/// A Kubernetes and a store in one thread under one clock, in which steps have their effects. Those
+/// that [Effects] predicts come from its parts. This class adds faults, delays, and what no
 /// observation shows.
 ///
 /// Invariants, checked at each effect: one cluster for life; no name announced twice; a membership

@@ -161,8 +161,8 @@ final class InMemoryApi implements CheckedHttpClient.Check, ClusterCaches {
     }
     ObjectNode sent = body(request);
     if (Stream.of("/metadata/resourceVersion", "/metadata/uid")
-        .anyMatch(field ->
-            !sent.at(field).isMissingNode() && !sent.at(field).equals(there.at(field)))) {
+        .anyMatch(
+            field -> !sent.at(field).isMissingNode() && !sent.at(field).equals(there.at(field)))) {
       return Answer.failure(409, key + " has been modified");
     }
     if (isStatus) {

@@ -1,6 +1,5 @@
 package io.kvorum.operator.cluster;
 
-
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.operator.certificates.CertificateObserver;
@@ -138,8 +137,8 @@ final class Judge {
         .apply(settings.desired(), before, step)
         .ifPresent(predicted -> {
           differences(step, "", after, predicted)
-              .forEach(each ->
-                  findings.add("after " + step.getClass().getSimpleName() + ", " + each));
+              .forEach(
+                  each -> findings.add("after " + step.getClass().getSimpleName() + ", " + each));
           judged.add(step.getClass());
         });
     return after;

@@ -95,8 +95,7 @@ final class RejectedStepsTest {
     Function<Instant, Step> begin =
         now ->
             new Step.UpdateClusterState(
-                ClusterRecord.NONE.begin(new Change.Grow("demo-2"), now, "it grows"),
-                "it grows");
+                ClusterRecord.NONE.begin(new Change.Grow("demo-2"), now, "it grows"), "it grows");
     rejections.record(begin.apply(Instant.EPOCH), new StepOutcome.Rejected("quota"), Instant.EPOCH);
     assertThat(rejections.at(Instant.EPOCH)).containsKey(begin.apply(Instant.MAX).identity());
   }

@@ -57,9 +57,12 @@ record Trial(LocalKubernetes kubernetes, Engine engine, Duration rest) {
         figures.put(
             change,
             Map.of(
-                BenchMetric.SECONDS, seconds,
-                BenchMetric.P99, result.p99Millis(),
-                BenchMetric.FAILED, (double) result.failed()));
+                BenchMetric.SECONDS,
+                seconds,
+                BenchMetric.P99,
+                result.p99Millis(),
+                BenchMetric.FAILED,
+                (double) result.failed()));
       }
     }
     return figures;

@@ -13,8 +13,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /// The machines of a cloud, as nodes of the local Kubernetes. They belong to pools, stand in three
-/// zones, and take a while to start. Each has room for one member, unless its pool has large
-/// nodes. Any thread may call it.
+/// zones, and take a while to start. Each has room for one member, unless its pool has large nodes.
+/// Any thread may call it.
 final class Cloud {
   static final String HOSTNAME = "kubernetes.io/hostname";
   static final String POOL = "cloud.example/pool";

@@ -65,7 +65,8 @@ final class Activity {
       case REMOVE_MEMBER ->
           "removing member %s%s"
               .formatted(
-                  change.target(), change.plan().replaces().isEmpty() ? "" : ", which is being replaced");
+                  change.target(),
+                  change.plan().replaces().isEmpty() ? "" : ", which is being replaced");
       case UPDATE_MEMBER -> "restarting the members for the new settings";
     };
   }

@@ -118,8 +118,7 @@ final class SpaceProblems {
       Optional<String> missing =
           cluster.situation().voters().stream()
               .filter(listed ->
-                  !listed.healthy()
-                      && !cluster.situation().runs(new Change.Restart(listed.name())))
+                  !listed.healthy() && !cluster.situation().runs(new Change.Restart(listed.name())))
               .map(ListedMember::name)
               .findFirst();
       return missing

@@ -201,8 +201,7 @@ public record Stall(
     return s.listedMembers().stream()
         .filter(listed -> listed.member() == null)
         .filter(listed -> s.naming().serialOfPeerUrl(listed.entry().peerUrl()).isEmpty())
-        .filter(listed ->
-            listed.entry().learner() ? s.lacksVoter() : !listed.healthy())
+        .filter(listed -> listed.entry().learner() ? s.lacksVoter() : !listed.healthy())
         .findFirst()
         .map(listed ->
             new Stall(

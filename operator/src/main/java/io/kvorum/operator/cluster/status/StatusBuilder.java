@@ -9,7 +9,6 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.kubernetes.ConditionList;
-import io.kvorum.operator.model.Change;
 import io.kvorum.operator.model.ChangeRecord;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.MemberDetails;

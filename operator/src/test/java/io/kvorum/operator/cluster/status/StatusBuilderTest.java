@@ -88,9 +88,7 @@ final class StatusBuilderTest {
             pod(1, Problem.NONE, false, template),
             pod(0, Problem.NONE, false, template));
     ClusterRecord record =
-        ClusterRecord.NONE
-            .formed("c1")
-            .begin(new Change.Restart("demo-2"), Instant.EPOCH, "");
+        ClusterRecord.NONE.formed("c1").begin(new Change.Restart("demo-2"), Instant.EPOCH, "");
 
     StoreClusterStatus status = ofVoters(record, pods);
 
@@ -535,7 +533,10 @@ final class StatusBuilderTest {
         Demo.cluster(""),
         SETTINGS,
         Demo.observed(
-            ClusterRecord.NONE.formed("c1").withLastSerial(2), members, list, CertificateState.NONE),
+            ClusterRecord.NONE.formed("c1").withLastSerial(2),
+            members,
+            list,
+            CertificateState.NONE),
         details,
         new StepResult(decision, new StepOutcome.Nothing(), accessDenied, null, List.of()));
   }

@@ -11,8 +11,8 @@ public final class ClientLoad {
   /// The load of a peer whose release does not report it. It may be heavy.
   public static final int UNKNOWN = Integer.MAX_VALUE;
 
-  /// A cold member answers fewer calls a second than this with a fraction of a core. A test
-  /// lowers it, so that it does not depend on the machine's speed.
+  /// A cold member answers fewer calls a second than this with a fraction of a core. A test lowers
+  /// it, so that it does not depend on the machine's speed.
   private static final int HEAVY_CALLS_PER_SECOND = Integer.getInteger("kvorum.heavy-load", 250);
 
   /// The code of a call is optimised after 5,000 runs, and a member serves more than one kind.
