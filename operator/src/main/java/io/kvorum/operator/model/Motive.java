@@ -48,7 +48,7 @@ public enum Motive implements ApiName {
       case CLOSED_NODE -> s.isMisplaced(member) && policy.replaceWhenNodeLost();
       // A successor that votes has taken the better place.
       case CROWDED ->
-          s.successorVotes() && s.ownVoters().size() > s.size()
+          (s.successorVotes() && s.ownVoters().size() > s.size())
               ? s.spread().onNode(member.node()) > 1 || s.spread().inZone(member.zone()) > 1
               : s.spread().betterPlace(member).isPresent();
     };

@@ -92,7 +92,7 @@ final class SchedulePlannerTest {
     world.run(ofMinutes(2));
     assertThat(world.starts).isEmpty();
     assertThat(world.condition(ConditionType.READY)).isEqualTo("False FirstBackup");
-    assertThat(world.status().conditions().toString()).contains("until it has all its voters");
+    assertThat(String.valueOf(world.status().conditions())).contains("until it has all its voters");
 
     world.lacksVoters = false;
     Instant whole = world.now;

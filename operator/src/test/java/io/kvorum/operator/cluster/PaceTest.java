@@ -32,7 +32,7 @@ final class PaceTest {
     cluster.forgetWork();
 
     for (int minute = 0; minute < TEN_MINUTES.toMinutes(); minute++) {
-      cluster.members.revision += 1_000;
+      cluster.members.revision = 1_000L * (minute + 1);
       cluster.runFor(Duration.ofMinutes(1));
     }
 
