@@ -75,6 +75,8 @@ public final class RecoveryObserver {
     this.progress = new JobProgress(client);
   }
 
+  /// Reads the state of a restore or a recovery.
+  ///
   /// @param hasSeedPod whether the first member has a Pod. Retired volumes matter only until then
   public RecoveryState observe(
       StoreCluster cluster,
