@@ -43,6 +43,8 @@ public final class WarmUp {
 
   private WarmUp() {}
 
+  /// Loads the classes.
+  ///
   /// @param client the operator's, for its serialization
   public static void run(KubernetesClient client) {
     KubernetesSerialization json = client.getKubernetesSerialization();

@@ -461,7 +461,7 @@ final class LostPodSimulationTest {
     run.until(() -> run.kubernetes.pods.containsKey("demo-4"));
     run.pass(Duration.ofMinutes(minutes));
 
-    assertThat(run.sim.world.store.voters()).hasSize(3);
+    assertThat(run.sim.world.store.voters()).hasSize(replicas);
     assertThat(run.sim.world.members()).doesNotContain("demo-3", "demo-4");
   }
 
@@ -482,7 +482,7 @@ final class LostPodSimulationTest {
     run.volume("demo-5").cutOff = !secondReturns;
     run.pass(Duration.ofMinutes(15));
 
-    assertThat(run.sim.world.store.voters()).hasSize(5);
+    assertThat(run.sim.world.store.voters()).hasSize(replicas);
   }
 
   @Test

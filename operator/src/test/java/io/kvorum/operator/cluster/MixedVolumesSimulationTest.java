@@ -277,7 +277,7 @@ final class MixedVolumesSimulationTest {
   @Test
   void learner_isNotPromoted_whileItsClaimIsMarked() {
     world.forbidden = Step.ConfirmVolume.class::isInstance;
-    world.scale(5);
+    world.scale(4);
 
     assertThatThrownBy(this::run).isInstanceOf(FakeKubernetes.Forbidden.class);
 
