@@ -183,7 +183,7 @@ final class ProductionRelease {
         BOUND,
         () -> {
           JsonNode cluster = cluster();
-          if (!cluster.at("/status/warnings").findValuesAsText("reason").contains("OutdatedCRD")) {
+          if (!asksForCrds(cluster)) {
             JsonNode stalled = Kubernetes.condition(cluster, "Stalled");
             assertThat(stalled.path("status").asText()).as("%s", stalled).isNotEqualTo("True");
           } else if (System.nanoTime() - begin > PATIENCE.toNanos()) {
@@ -191,6 +191,16 @@ final class ProductionRelease {
           }
           return condition.call();
         });
+  }
+
+  /// During a rollback, the newer operator may see the old CRDs before it ends. Its warning stays
+  /// until the older one has written the status.
+  void awaitEndOfCrdWarning() {
+    Kubernetes.await("the status asks for no newer CRDs", BOUND, () -> !asksForCrds(cluster()));
+  }
+
+  private static boolean asksForCrds(JsonNode cluster) {
+    return cluster.at("/status/warnings").findValuesAsText("reason").contains("OutdatedCRD");
   }
 
   /// Leaves nothing but the bucket, in an empty namespace of the same name.

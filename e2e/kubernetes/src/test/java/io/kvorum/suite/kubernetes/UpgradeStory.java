@@ -109,6 +109,7 @@ final class UpgradeStory implements AutoCloseable {
   /// The old Job continues a chain that the new ones have written.
   private void rollBackOperator() {
     operator.rollBack(last);
+    orders.awaitEndOfCrdWarning();
     orders.backUp("Delta");
     silent.assertClosedAndLeftAlone();
     silent.assertOpen();
