@@ -99,10 +99,10 @@ final class SupportRules {
   }
 
   /// Whether missing voters are about to join. A drain does not wait for those that cannot, unless
-  /// only two voters are left: evicting either would lose the quorum.
+  /// there are fewer than three voters: evicting any would lose the quorum.
   private static boolean grows(Situation s) {
     return !s.clusterRecord().bootstrapped()
-        || s.voters().size() == 2
+        || s.voters().size() <= 2
         || (s.change().isEmpty() && s.learners().isEmpty())
         || s.operationIsYoungerThan(JOINS_WITHIN)
         || s.hasLearnerUnderWay();

@@ -129,6 +129,9 @@ public final class Labels {
   /// manifests.
   public static final String INSTANCE = "app.kubernetes.io/instance";
 
+  /// On a Pod: Karpenter does not choose to remove its node. It spares no node for a local volume.
+  public static final String DO_NOT_DISRUPT = "karpenter.sh/do-not-disrupt";
+
   /// The keys that an object has from the spec, so that they can be removed again.
   private static final String INHERITED_LABELS = "kvorum.io/inherited-labels";
 
@@ -173,6 +176,9 @@ public final class Labels {
         MetadataSpec.NONE.and(object instanceof Pod ? settings.podTemplate().metadata() : null);
     var labels = new TreeMap<>(settings.inheritedMetadata().allLabels());
     var annotations = new TreeMap<>(settings.inheritedMetadata().allAnnotations());
+    if (isIndispensable(settings, object)) {
+      annotations.putIfAbsent(DO_NOT_DISRUPT, "true");
+    }
     labels.keySet().removeAll(own.allLabels().keySet());
     annotations.keySet().removeAll(own.allAnnotations().keySet());
     ObjectMeta metadata = inherit(object.getMetadata(), new MetadataSpec(labels, annotations));
@@ -180,6 +186,15 @@ public final class Labels {
       metadata.getAnnotations().put(CLIENT_TLS, KeptAccess.annotation(settings));
     }
     return metadata;
+  }
+
+  /// Whether this is the Pod of a member that could not be replaced, because the others are no
+  /// quorum.
+  private static boolean isIndispensable(ClusterSettings settings, HasMetadata object) {
+    int replicas = settings.spec().replicas();
+    return object instanceof Pod
+        && object.getMetadata().getLabels().containsKey(MEMBER)
+        && (replicas == 1 || replicas == 2);
   }
 
   /// Whether the object has exactly the metadata that it should inherit.

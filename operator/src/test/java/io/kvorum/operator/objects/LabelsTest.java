@@ -4,9 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
+import io.fabric8.kubernetes.api.model.Pod;
 import io.kvorum.crds.MetadataSpec;
+import io.kvorum.operator.Demo;
+import io.kvorum.operator.model.Scheme;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class LabelsTest {
   @Test
@@ -31,5 +37,39 @@ final class LabelsTest {
     assertThat(changed.getAnnotations()).doesNotContainKey("note");
 
     assertThat(Labels.inherit(changed, MetadataSpec.NONE)).isEqualTo(own);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "replicas: 1 | true",
+        "replicas: 2 | true",
+        "replicas: 3 |",
+        "replicas: 1, podTemplate: {metadata: {annotations: {karpenter.sh/do-not-disrupt: 1s}}} | 1s",
+        "replicas: 1, inheritedMetadata: {annotations: {karpenter.sh/do-not-disrupt: 1s}} | 1s"
+      })
+  void memberWithoutWhichThereIsNoQuorum_keepsItsNodeFromKarpenter(
+      String spec, @Nullable String expected) {
+    ClusterSettings settings = Demo.settings(spec);
+    Pod pod = ClusterObjects.pod(settings, Demo.createPod(Scheme.HTTP));
+
+    assertThat(pod.getMetadata().getAnnotations().get(Labels.DO_NOT_DISRUPT)).isEqualTo(expected);
+    assertThat(Labels.hasInherited(settings, pod)).isTrue();
+  }
+
+  @Test
+  void protectionFromKarpenter_followsTheReplicas_withoutARestart() {
+    ClusterSettings one = Demo.settings("replicas: 1");
+    ClusterSettings three = Demo.settings("replicas: 3");
+    Pod pod = ClusterObjects.pod(three, Demo.createPod(Scheme.HTTP));
+    assertThat(Labels.hasInherited(one, pod)).isFalse();
+
+    pod.setMetadata(Labels.inherit(one, pod));
+    assertThat(pod.getMetadata().getAnnotations()).containsEntry(Labels.DO_NOT_DISRUPT, "true");
+    assertThat(PodRevision.identity(one, pod)).isEqualTo(one.desired().templates().http());
+
+    assertThat(Labels.inherit(three, pod).getAnnotations())
+        .doesNotContainKey(Labels.DO_NOT_DISRUPT);
   }
 }
