@@ -90,6 +90,9 @@ public final class ClusterAccounts {
   private volatile Runnable wakeCluster = () -> {};
   private volatile Instant lastReached;
 
+  /// Whether a StoreUser exists, or may have left an account in the store.
+  private volatile boolean mayHaveUsers;
+
   /// The operator's recent logins, newest first. Only the password that a restore's Job has read
   /// opens the restored store, and the Secret may have changed since.
   private volatile List<AuthenticateRequest> recentLogins = List.of();
@@ -264,7 +267,7 @@ public final class ClusterAccounts {
   /// Whether [#sync] must be called every few seconds. Neither the store's accounts nor the users'
   /// Secrets cause events.
   public boolean needsPolling(ClusterSettings settings) {
-    return settings.spec().auth() != null || !declared.isEmpty() || finding(settings) != null;
+    return settings.spec().auth() != null || mayHaveUsers || finding(settings) != null;
   }
 
   /// Whether authentication was enabled when the store was last read; empty if it has not been.
@@ -346,6 +349,15 @@ public final class ClusterAccounts {
     return waits;
   }
 
+  /// Announces a change by a user's loop. A new StoreUser causes no event for its cluster, whose
+  /// loop must be polling by the time that the account is to be revoked.
+  void expectAccount() {
+    if (!mayHaveUsers) {
+      mayHaveUsers = true;
+      wakeCluster.run();
+    }
+  }
+
   /// The result of [ClosingRules#ofNewPod] for a Pod that is created now.
   public Optional<String> awaitedByNewPod(
       List<StoreUser> cached, List<ClosingRules.MemberPod> pods, boolean isRestart) {
@@ -377,6 +389,9 @@ public final class ClusterAccounts {
       return false;
     }
     declared = names;
+    if (!names.isEmpty()) {
+      mayHaveUsers = true;
+    }
     rejection = null;
     lastFinished = clock.instant();
     if (current.cluster().obstacle().isPresent()) {
@@ -544,6 +559,7 @@ public final class ClusterAccounts {
     mayBeClosed = false;
     warnings = seen.closed() ? List.of() : AccountWarnings.of(seen, builtIn.keySet(), record);
     List<String> orphans = AuthRules.orphans(seen.store(), builtIn.keySet(), declared);
+    mayHaveUsers = !declared.isEmpty() || !orphans.isEmpty();
     AccountStep step =
         AuthRules.next(
             seen,

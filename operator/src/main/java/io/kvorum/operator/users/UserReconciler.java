@@ -253,6 +253,7 @@ public final class UserReconciler implements Reconciler<StoreUser> {
               user.clusterNamespace(),
               user.getSpec().clusterRef().name(),
               update.reason());
+          accounts.expectAccount();
           session.calls().perform(session.leader(), update);
         } else if (step instanceof AccountStep.Report report
             && report.verified()

@@ -77,6 +77,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -99,6 +100,7 @@ final class UserStatusesTest {
   private final Set<String> otherRoles = ConcurrentHashMap.newKeySet();
   private final Map<String, String> passwords = new ConcurrentHashMap<>();
   private volatile boolean decided = true;
+  private volatile boolean isFailing;
   private final Map<String, String> owners = new ConcurrentHashMap<>();
   private ClusterRecord record = ClusterRecord.NONE;
   private final List<Step> steps = new ArrayList<>();
@@ -585,6 +587,46 @@ final class UserStatusesTest {
     }
   }
 
+  /// Otherwise nothing would revoke its account soon, if the event of its deletion were dropped.
+  @Test
+  void withoutSpecAuth_firstUserWakesTheCluster_once() {
+    var _ = cluster.sync(List.of(), List.of(), this::perform);
+    assertThat(cluster.needsPolling(Demo.settings(""))).isFalse();
+    var wakeUps = new AtomicInteger();
+    cluster.onDemand(wakeUps::incrementAndGet);
+
+    pass();
+
+    assertThat(passwords).containsKey("app");
+    assertThat(wakeUps).hasValue(1);
+    assertThat(cluster.needsPolling(Demo.settings(""))).isTrue();
+  }
+
+  @Test
+  void withoutSpecAuth_pollingGoesOn_untilTheLastAccountIsRevoked() {
+    var settings = Demo.settings("");
+    pass();
+    var now = new AtomicReference<>(Instant.now());
+    attach(now::get);
+    sync();
+    app().delete();
+
+    isFailing = true;
+    now.set(now.get().plusSeconds(5));
+    var _ = cluster.sync(List.of(), List.of(), this::perform);
+
+    assertThat(passwords).containsKey("app");
+    assertThat(cluster.needsPolling(settings)).isTrue();
+    isFailing = false;
+    now.set(now.get().plusSeconds(5));
+    for (int slices = 0; slices < 5; slices++) {
+      var _ = cluster.sync(List.of(), List.of(), this::perform);
+    }
+    assertThat(passwords).doesNotContainKey("app");
+    assertThat(cluster.needsPolling(settings)).isFalse();
+    cluster.close();
+  }
+
   @Test
   void failingRead_isReported_alsoWithoutSpecAuth() {
     var now = new AtomicReference<>(Instant.now());
@@ -837,6 +879,10 @@ final class UserStatusesTest {
   private final class FakeTenancy extends TenancyGrpc.TenancyImplBase {
     @Override
     public void accounts(AccountsRequest request, StreamObserver<AccountsResponse> answer) {
+      if (isFailing) {
+        answer.onError(Status.DEADLINE_EXCEEDED.asException());
+        return;
+      }
       var accounts = AccountsResponse.newBuilder().setEnabled(true).setDecided(decided);
       otherRoles.forEach(role -> accounts.addRolesBuilder().setName(role));
       owners.forEach((role, owner) -> accounts.addRolesBuilder().setName(role).setOwner(owner));
