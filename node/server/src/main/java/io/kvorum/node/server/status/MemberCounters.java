@@ -28,6 +28,7 @@ public final class MemberCounters {
   public final LongAdder deletes = new LongAdder();
   public final LongAdder ranges = new LongAdder();
   public final LongAdder transactions = new LongAdder();
+  public final LongAdder readOnlyTransactionsAnswered = new LongAdder();
   public final LongAdder events = new LongAdder();
 
   /// By the id of the other member.
@@ -66,6 +67,7 @@ public final class MemberCounters {
   /// The reads and writes that clients have got an answer to.
   public long callsAnswered() {
     return LongStream.of(rangesAnswered.read().counts()).sum()
+        + readOnlyTransactionsAnswered.sum()
         + LongStream.of(writesAnswered.read().counts()).sum();
   }
 

@@ -242,6 +242,7 @@ public final class KvService implements BindableService {
 
           @Override
           void served() {
+            backend.counters().readOnlyTransactionsAnswered.increment();
             backend.readServed(
                 System.nanoTime() - beganNanos, flow(), () -> "read-only transaction");
           }
