@@ -135,16 +135,24 @@ public record Canary(Situation s) {
   }
 
   /// Whether the cluster can spare the member as a canary. It can spare one voter while the others
-  /// are a quorum, and a new member unless that takes the place of a voter that has left.
+  /// are a quorum, and a new member unless too few voters would be left without it.
   private boolean canSpare(ObservedMember member) {
     List<ObservedMember> voters = s.spread().voters();
     if (!member.record().phase().votes()) {
       return voters.size() >= s.desired().replicas()
-          || (voters.size() % 2 == 1 && !s.isSuccessor(member.name()));
+          || (voters.size() % 2 == 1 && (!s.isSuccessor(member.name()) || succeedsCanary(member)));
     }
     long others = voters.stream().filter(each -> !each.equals(member) && each.seesLeader()).count();
     return members().stream().noneMatch(each -> includes(each.name()))
         && (voters.size() == 1 || others >= Situation.quorum(voters.size()));
+  }
+
+  /// Whether the member is to replace a canary that still votes. Only with the same settings does
+  /// it show that a replacement helps.
+  private boolean succeedsCanary(ObservedMember member) {
+    return Move.predecessor(s, member)
+        .filter(old -> old.record().phase().votes() && includes(old.name()))
+        .isPresent();
   }
 
   private boolean wakes() {
