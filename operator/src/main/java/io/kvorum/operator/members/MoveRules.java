@@ -89,7 +89,7 @@ public final class MoveRules {
   public static Optional<Step> begin(Situation s) {
     Optional<String> learner = learner(s);
     if (s.ownVoters().size() != s.size()
-        || learner.filter(s::isBeingRemoved).isPresent()
+        || s.learners().stream().map(ListedMember::name).anyMatch(s::isBeingRemoved)
         || (learner.isEmpty() && s.healthyVoters() < s.voters().size())) {
       return Optional.empty();
     }

@@ -606,9 +606,12 @@ public final class Situation {
     return replacement().filter(running -> running.member().equals(name));
   }
 
-  /// The running replacement, or else the last one whose member has left.
+  /// The running replacement, or else the last one whose member has left. The move of a sound voter
+  /// counts only once that has left: it must not make a failure due that then ends the move.
   ClusterRecord.@Nullable Replacement latestReplacement() {
-    return replacement().orElse(clusterRecord().lastReplacement());
+    return replacement()
+        .filter(_ -> move().filter(move -> move.motive() != Motive.DEGRADED).isEmpty())
+        .orElse(clusterRecord().lastReplacement());
   }
 
   public boolean isBeingReplaced(String name) {
