@@ -189,12 +189,15 @@ public final class Labels {
   }
 
   /// Whether this is the Pod of a member that could not be replaced, because the others are no
-  /// quorum.
+  /// quorum. A hibernation changes nothing, because the members still run for their last backup.
   private static boolean isIndispensable(ClusterSettings settings, HasMetadata object) {
     int replicas = settings.spec().replicas();
+    ObjectMeta metadata = object.getMetadata();
     return object instanceof Pod
-        && object.getMetadata().getLabels().containsKey(MEMBER)
-        && (replicas == 1 || replicas == 2);
+        && metadata.getLabels().containsKey(MEMBER)
+        && (replicas == 0
+            ? "true".equals(metadata.getAnnotations().get(DO_NOT_DISRUPT))
+            : replicas <= 2);
   }
 
   /// Whether the object has exactly the metadata that it should inherit.

@@ -72,4 +72,12 @@ final class LabelsTest {
     assertThat(Labels.inherit(three, pod).getAnnotations())
         .doesNotContainKey(Labels.DO_NOT_DISRUPT);
   }
+
+  @ParameterizedTest
+  @CsvSource({"replicas: 1", "replicas: 3"})
+  void hibernation_leavesTheProtectionFromKarpenterAsItIs(String before) {
+    Pod pod = ClusterObjects.pod(Demo.settings(before), Demo.createPod(Scheme.HTTP));
+
+    assertThat(Labels.hasInherited(Demo.settings("replicas: 0"), pod)).isTrue();
+  }
 }
