@@ -42,27 +42,32 @@ public final class MembershipRules {
     if (s.ownVoters().size() <= s.size()) {
       return Optional.empty();
     }
-    Optional<MoveRules.Candidate> leaving =
+    // A voter that would have to move goes first, which saves the move.
+    Optional<MoveRules.Candidate> toMove =
         MoveRules.due(s)
             .filter(each -> each.motive().isUrgent() || s.healthyVoters() == s.voters().size())
             .findFirst();
-    ListedMember victim = victim(s, leaving.map(MoveRules.Candidate::voter));
-    Optional<MoveRules.Candidate> moved = leaving.filter(each -> each.voter().equals(victim));
+    ListedMember victim = victim(s, toMove.map(MoveRules.Candidate::voter));
+    Optional<MoveRules.Candidate> savedMove = toMove.filter(each -> each.voter().equals(victim));
     String reason =
         count(s)
             + (victim.healthy() ? "" : "; " + s.diagnose(victim).why())
-            + moved.map(each -> "; " + each.motive().why(s, victim)).orElse("");
-    // A surplus voter takes the place of one that was to be replaced on request.
-    Optional<ClusterRecord.Replacement> replaces =
-        s.replacementOf(victim.name())
-            .filter(_ -> s.isBeingRemoved(victim.name()))
-            .or(() ->
-                moved
-                    .filter(each -> each.motive() == Motive.REQUESTED)
-                    .map(each -> each.replacement(s)));
+            + savedMove.map(each -> "; " + each.motive().why(s, victim)).orElse("");
+    Optional<ClusterRecord.Replacement> replaces = replacementByRemoval(s, victim, savedMove);
     return awaitHealthyVoters(s)
         .filter(_ -> replaces.isPresent() && victim.healthy())
         .or(() -> Optional.of(remove(s, victim, replaces, reason)));
+  }
+
+  /// Present if the removal completes a replacement: a running one, or one that was requested.
+  private static Optional<ClusterRecord.Replacement> replacementByRemoval(
+      Situation s, ListedMember victim, Optional<MoveRules.Candidate> savedMove) {
+    return s.replacementOf(victim.name())
+        .filter(_ -> s.isBeingRemoved(victim.name()))
+        .or(() ->
+            savedMove
+                .filter(each -> each.motive() == Motive.REQUESTED)
+                .map(each -> each.replacement(s)));
   }
 
   /// Chooses the voter to remove. In order of priority: one that is to leave anyway and can be

@@ -66,7 +66,7 @@ public sealed interface Change
     return type() == ChangeType.ADD_MEMBER || type() == ChangeType.REPLACE_MEMBER;
   }
 
-  /// The replacement that it carries out.
+  /// The replacement that it carries out. [Shrink] overrides this with its component.
   default Optional<Replacement> replaces() {
     return switch (this) {
       case Replace replace -> Optional.of(replace.old());

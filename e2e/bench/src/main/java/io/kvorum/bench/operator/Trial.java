@@ -25,7 +25,7 @@ record Trial(LocalKubernetes kubernetes, Engine engine, Duration rest) {
   private static final int KEYS = 1_000;
 
   /// The first members serve the load for this many rests, so that they are warm.
-  private static final int FIRST_RESTS = 3;
+  private static final int FIRST_RESTS = 5;
 
   Map<Change, Map<BenchMetric, Double>> runIdle() {
     var figures = new EnumMap<Change, Map<BenchMetric, Double>>(Change.class);
