@@ -1,6 +1,7 @@
 package io.kvorum.operator.members;
 
 import io.kvorum.crds.MemberPhase;
+import io.kvorum.crds.Reason;
 import io.kvorum.crds.RemovalCause;
 import io.kvorum.operator.model.Change;
 import io.kvorum.operator.model.ChangeRecord;
@@ -34,6 +35,9 @@ public final class MembershipRules {
 
   /// How long a running learner may be silent after that.
   private static final Duration LEARNER_SILENCE_LIMIT = Duration.ofMinutes(2);
+
+  /// A new member may answer the kubelet before it answers the operator, but not for this long.
+  private static final Duration FIRST_CALL_LIMIT = Duration.ofMinutes(1);
 
   private MembershipRules() {}
 
@@ -209,10 +213,15 @@ public final class MembershipRules {
               learner.name(), listed.entry().id(), RemovalCause.ABANDONED, useless.get()));
     }
     if (!listed.healthy()) {
+      MemberDiagnosis diagnosis = s.diagnose(listed);
+      boolean isStarting =
+          diagnosis.remedy() == MemberDiagnosis.Remedy.WAIT
+              || (diagnosis.reason() == Reason.UNREACHABLE
+                  && s.operationIsYoungerThan(FIRST_CALL_LIMIT));
       return new Step.Wait(
-          s.diagnose(listed).remedy() == MemberDiagnosis.Remedy.WAIT
+          isStarting
               ? "waiting for %s to start and copy the data".formatted(learner.name())
-              : "learner %s is unhealthy: %s".formatted(learner.name(), s.diagnose(listed).why()));
+              : "learner %s is unhealthy: %s".formatted(learner.name(), diagnosis.why()));
     }
     if (CorruptionRules.doubtsData(s)) {
       return new Step.Wait(learner.name() + " is not promoted until the alarm CORRUPT ends");
@@ -371,7 +380,10 @@ public final class MembershipRules {
   }
 
   private static String reasonToAdd(Situation s) {
-    return s.move().isPresent() ? s.change().orElseThrow().reason() : count(s);
+    return s.change()
+        .filter(_ -> s.ownVoters().size() >= s.size())
+        .map(ChangeRecord::reason)
+        .orElseGet(() -> count(s));
   }
 
   /// Begins a change that adds a member, and records that its name is taken.

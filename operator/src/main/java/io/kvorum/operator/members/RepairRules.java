@@ -125,7 +125,8 @@ public final class RepairRules {
       return Optional.empty();
     }
     Optional<Step> unrestrict = unrestrict(s, member, pod);
-    if (unrestrict.isPresent() && (member.record().phase().votes() || s.lacksVoter())) {
+    boolean isNeeded = member.record().phase().votes() || s.lacksVoter();
+    if (unrestrict.isPresent() && isNeeded) {
       return unrestrict;
     }
     boolean down = !member.answers() && !pod.ready();
@@ -136,7 +137,7 @@ public final class RepairRules {
       }
     }
     ListedMember listed = s.listingOf(member);
-    if (down && listed != null && cannotJoin(s, listed, pod)) {
+    if (down && isNeeded && listed != null && cannotJoin(s, listed, pod)) {
       return delete(member, pod, "its initial-cluster list is out of date");
     }
     boolean votes = pod.role() == PodState.Role.VOTER;

@@ -195,7 +195,7 @@ public final class FailureDetector {
           Remedy.REPLACE_AFTER_DRAIN,
           member.node().isEmpty()
               ? "it returns when its node is uncordoned"
-              : "it returns after kubectl uncordon %s, or on another node if its volume can follow"
+              : "it returns when its node takes Pods again, as after kubectl uncordon %s, or on another node if its volume can follow"
                   .formatted(member.node()));
     }
     return switch (member.pod()) {

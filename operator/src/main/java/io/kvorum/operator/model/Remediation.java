@@ -37,7 +37,9 @@ public record Remediation(Situation s, ObservedMember member, MemberDiagnosis di
       return Optional.empty();
     }
     DesiredState.FailurePolicy policy = s.desired().failurePolicy();
-    boolean isDrained = outage.drained() || diagnosis.remedy() == Remedy.REPLACE_AFTER_DRAIN;
+    boolean isDrained =
+        (outage.drained() && !hasLostItsNodeForGood())
+            || diagnosis.remedy() == Remedy.REPLACE_AFTER_DRAIN;
     Duration usualDelay =
         diagnosis.remedy() == Remedy.REPLACE_DAMAGED ? Duration.ZERO : policy.replaceAfter();
     Instant due = isDrained ? endOfDrain(outage) : outage.since().plus(usualDelay);

@@ -622,7 +622,8 @@ public final class AdminClient implements AutoCloseable {
     }
     String description = status.getDescription();
     String code = status.getCode().name();
-    return description == null ? code : code + ": " + description;
+    // Further lines list Netty's handlers.
+    return description == null ? code : code + ": " + description.split("\n", 2)[0];
   }
 
   private Channel channel(MemberEndpoint endpoint) {

@@ -37,7 +37,8 @@ public final class AuthRules {
   /// sessions. A new operator needs this time to try the passwords of a few hundred users.
   public static final Duration MAX_WAIT_AFTER_OUTAGE = Duration.ofSeconds(30);
 
-  static final Finding CONFIGURING = new Finding(Reason.PROGRESSING, "spec.auth is being applied");
+  static final Finding CONFIGURING =
+      new Finding(Reason.PROGRESSING, "the store's users are being brought up to date");
 
   private AuthRules() {}
 

@@ -3,6 +3,7 @@ package io.kvorum.localkube.cluster;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ScopeType;
 
 /// The option `--state-dir`, which several commands share.
 public final class StateOption {
@@ -10,6 +11,7 @@ public final class StateOption {
   @Option(
       names = "--state-dir",
       paramLabel = "DIR",
+      scope = ScopeType.INHERIT,
       description =
           "State directory (default: $KVORUM_STATE_DIR, or .kvorum next to the launcher).")
   private @Nullable Path stateDir;

@@ -166,8 +166,10 @@ final class ClusterHealth {
   }
 
   /// Why the operator cannot reach a member whose Pod is ready; empty if it reaches all of them.
+  /// A removed member ends before its Pod shows it, and [MemberProblems] reports a late learner.
   Optional<String> whyUnreachable() {
     return observed.members().stream()
+        .filter(member -> !listKnown || situation().voter(member.name()).isPresent())
         .filter(member -> member.isReady() && member.health() instanceof MemberHealth.Silent)
         .findFirst()
         .map(member ->

@@ -59,8 +59,11 @@ record SpreadCondition(Situation s) {
   }
 
   private String next() {
-    if (s.move().isPresent() || s.ownVoters().size() > s.size()) {
+    if (s.move().isPresent()) {
       return "the operator is moving a member";
+    }
+    if (s.ownVoters().size() != s.size()) {
+      return "the number of voters is changing to %d".formatted(s.size());
     }
     if (!s.desired().failurePolicy().replaceAutomatically()) {
       return "no member is moved because spec.failurePolicy.mode is Manual";

@@ -143,6 +143,29 @@ final class StatusBuilderTest {
         new StepResult(new Decision(step, List.of()), outcome, null, null, List.of()));
   }
 
+  @ParameterizedTest
+  @CsvSource({"VOTER, true, 1", "VOTER, false, 0", "LEARNER, true, 0"})
+  void readyPodThatIsSilent_isAWarning_onlyIfItsMemberVotes(
+      MemberPhase phase, boolean isListed, int warnings) {
+    var up = new MemberHealth.Up("1", "1", false);
+    var silent = new MemberHealth.Silent("refused");
+    List<MemberListEntry> entries =
+        List.of(
+            new MemberListEntry("1", "demo-1", url(1), false, up),
+            new MemberListEntry("2", "demo-2", url(2), !phase.votes(), silent));
+
+    StoreClusterStatus status =
+        status(
+            List.of(voter(up), member(2, phase, pod(0, Problem.NONE), silent)),
+            new ReadResult.Known<>(entries.subList(0, isListed ? 2 : 1)),
+            Map.of(),
+            null);
+
+    assertThat(status.warnings())
+        .filteredOn(each -> each.reason() == Reason.UNREACHABLE)
+        .hasSize(warnings);
+  }
+
   @Test
   void warning_namesTheLimitOfAThrottledMember() {
     var members = List.of(voter(new MemberHealth.Silent("rejected")));
