@@ -151,7 +151,12 @@ final class PlanScript {
               false));
     }
     Step step = Planner.next(desired(), observed()).step();
+    var s = new Situation(desired(), observed());
     return StepText.of(step)
+        + members.stream()
+            .filter(member -> member.name().equals(cluster.get("advice")))
+            .map(member -> "\nAdvice — " + s.remediation(member).next())
+            .collect(Collectors.joining())
         + Stall.of(desired(), observed())
             .map(stall ->
                 "\n%s %s — %s"
@@ -166,7 +171,7 @@ final class PlanScript {
         + SuspensionRules.rejection(desired(), observed())
             .map("\nWarning InvalidSpec — "::concat)
             .orElse("")
-        + LastBackupRules.unarchived(new Situation(desired(), observed()))
+        + LastBackupRules.unarchived(s)
             .filter(_ -> step instanceof Step.Done)
             .map(warning ->
                 "\nWarning %s — %s".formatted(warning.reason().text(), warning.message()))
