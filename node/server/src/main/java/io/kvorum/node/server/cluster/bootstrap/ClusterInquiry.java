@@ -38,6 +38,9 @@ final class ClusterInquiry {
 
   private static final long LAST_ATTEMPT_MILLIS = 4_000;
 
+  /// A join has no use for an early second attempt, which would repeat the handshakes of the first.
+  private static final long FIRST_JOIN_ATTEMPT_MILLIS = 3_000;
+
   /// Only a join extends its wait. Elsewhere a long attempt would use up the time of the next one.
   private static final long LAST_JOIN_ATTEMPT_MILLIS = 24_000;
 
@@ -112,7 +115,8 @@ final class ClusterInquiry {
   }
 
   private void ask(String name, List<URI> urls, Duration pause) {
-    long attemptMillis = FIRST_ATTEMPT_MILLIS;
+    long attemptMillis =
+        purpose instanceof Purpose.Join ? FIRST_JOIN_ATTEMPT_MILLIS : FIRST_ATTEMPT_MILLIS;
     while (!over) {
       Answer answer = peers.ask(urls, attemptMillis, each -> !isFromStranger(name, each));
       boolean getsMoreTime =

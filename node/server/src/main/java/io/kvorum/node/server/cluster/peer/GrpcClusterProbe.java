@@ -11,7 +11,6 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.nio.NioIoHandler;
-import java.net.ConnectException;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
@@ -127,7 +126,7 @@ public final class GrpcClusterProbe implements ClusterProbe {
   private static Answer silence(List<Result.Failed> failures) {
     return new Answer.Silent(
         failures.stream().map(failed -> failed.url() + ": " + failed.why()).sorted().toList(),
-        failures.stream().allMatch(failed -> isRefused(failed.why())),
+        failures.stream().allMatch(failed -> PeerChannels.isRefused(failed.why())),
         failures.stream()
             .anyMatch(failed -> failed.why().getCode() == Status.Code.DEADLINE_EXCEEDED));
   }
@@ -139,16 +138,5 @@ public final class GrpcClusterProbe implements ClusterProbe {
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }
-  }
-
-  /// Whether the connection was refused. Packet loss never causes that error.
-  private static boolean isRefused(Status failure) {
-    for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
-      if (cause instanceof ConnectException
-          && String.valueOf(cause.getMessage()).contains("refused")) {
-        return true;
-      }
-    }
-    return false;
   }
 }

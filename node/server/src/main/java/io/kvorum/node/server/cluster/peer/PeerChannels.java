@@ -2,6 +2,7 @@ package io.kvorum.node.server.cluster.peer;
 
 import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.grpc.netty.NegotiationType;
 import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.node.config.Endpoint;
@@ -17,6 +18,7 @@ import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.channel.unix.IntegerUnixChannelOption;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -92,5 +94,16 @@ final class PeerChannels {
 
   private static Channel socket() {
     return Epoll.isAvailable() ? new EpollSocketChannel() : new NioSocketChannel();
+  }
+
+  /// Whether the connection was refused. Packet loss never causes that error.
+  static boolean isRefused(Status failure) {
+    for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
+      if (cause instanceof ConnectException
+          && String.valueOf(cause.getMessage()).contains("refused")) {
+        return true;
+      }
+    }
+    return false;
   }
 }

@@ -48,9 +48,12 @@ final class PeerDialer {
   private static final long LAST_PAUSE_MILLIS = 500;
 
   /// How long the peer may take to accept a stream. Then a new connection is tried, because this
-  /// one may hang. A JVM's first TLS handshakes take half a second, and aborting them only adds
-  /// load. The timeout grows, for slow machines.
+  /// one may hang. The timeout grows, for slow machines.
   private static final long FIRST_TIMEOUT_MILLIS = CpuLimit.OF_PROCESS.stretch(1_000);
+
+  /// The same while either member starts. A JVM makes its first handshakes with all its peers at
+  /// once, which can take seconds, and aborting them only adds load.
+  private static final long START_TIMEOUT_MILLIS = 4 * FIRST_TIMEOUT_MILLIS;
 
   private static final long LAST_TIMEOUT_MILLIS = 8 * FIRST_TIMEOUT_MILLIS;
 
@@ -87,6 +90,9 @@ final class PeerDialer {
 
   /// Whether a lookup or an attempt has failed since both streams were open.
   private boolean hasFailed;
+
+  /// Whether this member has never been connected to the peer, or the peer's port was closed since.
+  private boolean isStarting = true;
 
   private Timers.@Nullable Timer nextSearch;
   private long pauseMillis = FIRST_PAUSE_MILLIS;
@@ -276,6 +282,7 @@ final class PeerDialer {
     isInDoubt = false;
     unknownMethod = null;
     hasFailed &= !isConnected();
+    isStarting &= !isConnected();
     spare.discardAll();
     shared.values().forEach(ManagedChannel::shutdown);
     shared.clear();
@@ -441,7 +448,7 @@ final class PeerDialer {
       this.channel = channel;
       stream = new PeerStream(channel, lane.bounds, owner);
       stream.start(this);
-      long millis = lane.timeoutMillis;
+      long millis = Math.max(lane.timeoutMillis, isStarting ? START_TIMEOUT_MILLIS : 0);
       Timers.after(loop, millis, TimeUnit.MILLISECONDS, () -> timeOut(millis));
     }
 
@@ -489,6 +496,7 @@ final class PeerDialer {
                 cause -> owner.incompatible(PeerHeaders.readVersion(trailers), cause),
                 () -> owner.rejected(address, rejection, status));
       } else if (!wasOpen) {
+        isStarting |= PeerChannels.isRefused(status);
         failed(address + ": " + reason);
       }
     }

@@ -115,7 +115,7 @@ final class ClusterInquiryTest {
               : new Answer.Silent(List.of("no host"), false, false);
         });
 
-    assertThat(deadlines).containsExactly(1_500L, 3_000L, 4_000L, 4_000L);
+    assertThat(deadlines).containsExactly(3_000L, 4_000L, 4_000L, 4_000L);
   }
 
   @Test

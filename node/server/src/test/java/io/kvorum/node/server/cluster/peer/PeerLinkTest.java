@@ -159,6 +159,20 @@ final class PeerLinkTest {
   }
 
   @Test
+  void firstAttempts_leaveAStartingMemberSecondsForItsHandshakes() throws Exception {
+    listen();
+    long begun = System.nanoTime();
+
+    link("http://" + address.getHostString() + ":" + PORT);
+    // There are two streams, so the third replaces one that was given up.
+    for (int stream = 0; stream < 3; stream++) {
+      var _ = next(streams);
+    }
+
+    assertThat(Duration.ofNanos(System.nanoTime() - begun)).isGreaterThan(Duration.ofSeconds(4));
+  }
+
+  @Test
   void largestRequest_fitsInTheQueue_whateverTheMemory() {
     assertThat(new RequestLimit(Long.MAX_VALUE).replicatedBytes())
         .isLessThan(PeerStream.Bounds.BULK.maxBytes() - (1 << 20));
