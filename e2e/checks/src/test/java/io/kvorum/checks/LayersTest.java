@@ -35,7 +35,7 @@ final class LayersTest {
               "io\\.fabric8\\.kubernetes\\.client\\..*#(create|update|patch|replace|edit|accept|delete|evict|scale|restart|undo|pause|resume|exec|upload|serverSideApply|raw|sendAsync|consumeBytes).*",
               "io\\.javaoperatorsdk\\..*(UpdateControl#patch|CacheUtils#|ResourceOperations#).*",
               "io\\.grpc\\.stub\\.ClientCalls#.*|.*Grpc#new.*Stub",
-              ".*\\.AdminClient#(?!(<init>|statuses|members|read|dataHash|memory|keepOnly|watchLeader|onLeaderLoss|logInWith|logOut|takeAccessDenied|silence|warmUp|close)$).*",
+              ".*\\.AdminClient#(?!(<init>|statuses|statusesOfSome|members|read|dataHash|memory|keepOnly|watchLeader|onLeaderLoss|logInWith|logOut|takeAccessDenied|silence|warmUp|close)$).*",
               ".*\\.(StoreStates#write|Finalizers#set|SavedStatus#(write|expire)|Jobs#(create|delete))",
               ".*\\.(Destination|ClusterDirectory)#(delete|abortUploads)"));
 

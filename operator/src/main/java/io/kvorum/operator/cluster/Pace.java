@@ -38,7 +38,7 @@ final class Pace {
     static final Pause FOR_USERS = of(Duration.ofMillis(100));
 
     /// For an import's cut-over or rollback, which has no events.
-    static final Pause SHORT = of(SHORTEST_WAIT);
+    static final Pause SHORT = of(Duration.ofMillis(500));
 
     /// The watch ends it, as a rule. [RejectedSteps] gives up after a few attempts.
     static final Pause AFTER_A_CONFLICT = of(LONGEST_RETRY);
@@ -52,9 +52,12 @@ final class Pace {
   /// The longest time in which a failed member, or anything else that is polled, goes unnoticed.
   static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
 
-  private static final Duration SHORTEST_CHECK = Duration.ofMillis(50);
+  /// Each check of a starting member opens a connection, with CPU time that the start may lack.
+  private static final Duration SHORTEST_CHECK = Duration.ofMillis(200);
+
+  private static final Duration SHORTEST_RETRY = Duration.ofMillis(50);
   private static final Duration SHORTEST_POLL = Duration.ofMillis(100);
-  private static final Duration SHORTEST_WAIT = Duration.ofMillis(500);
+  private static final Duration SHORTEST_WAIT = Duration.ofSeconds(1);
   private static final Duration LONGEST_RETRY = Duration.ofSeconds(1);
 
   /// An outage must be written within half a minute once that is due.
@@ -85,7 +88,7 @@ final class Pace {
   Pause afterRefusal(Instant now) {
     refusedSince = refusedSince == null ? now : refusedSince;
     Duration refused = Duration.between(refusedSince, now).abs();
-    return Pause.of(clamp(refused.dividedBy(PASSES_PER_WAIT), SHORTEST_CHECK, LONGEST_RETRY));
+    return Pause.of(clamp(refused.dividedBy(PASSES_PER_WAIT), SHORTEST_RETRY, LONGEST_RETRY));
   }
 
   /// The pause after a pass that had nothing to write.
@@ -99,13 +102,13 @@ final class Pace {
     if (step instanceof Step.Done) {
       return new Pause(untilDue(now, max(longest, POLL_INTERVAL), outcome), POLL_INTERVAL);
     }
-    Duration poll = clamp(unchanged.dividedBy(POLLS_PER_WAIT), SHORTEST_CHECK, POLL_INTERVAL);
+    Duration poll = clamp(unchanged.dividedBy(POLLS_PER_WAIT), SHORTEST_POLL, POLL_INTERVAL);
     Duration length =
         awaitsUnwatched(s)
-            ? max(poll, SHORTEST_POLL)
+            ? poll
             : clamp(
                 min(unchanged.dividedBy(PASSES_PER_WAIT), longest), SHORTEST_WAIT, LONGEST_WAIT);
-    return new Pause(untilDue(now, length, outcome), poll);
+    return new Pause(untilDue(now, length, outcome), max(poll, SHORTEST_CHECK));
   }
 
   /// The words of a wait do not count, because they may tell its progress.

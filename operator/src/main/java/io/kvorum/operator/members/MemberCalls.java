@@ -140,7 +140,13 @@ public final class MemberCalls implements MemberStatusSource {
     // A Kvorum member finds out by itself that it cannot serve, and says so.
     check =
         new MemberCheck(
-            stores, endpoints, watched, quotas, answered, settings.runsEtcd() ? listing : null);
+            stores,
+            clock,
+            endpoints,
+            watched,
+            quotas,
+            answered,
+            settings.runsEtcd() ? listing : null);
     return new Answers(statuses, endpoints, listed(settings, clusterRecord, list, storeMembers));
   }
 

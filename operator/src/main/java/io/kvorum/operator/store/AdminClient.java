@@ -202,6 +202,15 @@ public final class AdminClient implements AutoCloseable {
 
   /// Calls all members in parallel, so it takes no longer than the slowest call.
   public Map<String, StatusOutcome> statuses(Map<String, MemberEndpoint> endpoints) {
+    Map<String, StatusOutcome> outcomes = statusesOfSome(endpoints);
+    if (outcomes.values().stream().allMatch(StatusOutcome.Silent.class::isInstance)) {
+      logOut();
+    }
+    return outcomes;
+  }
+
+  /// The same for a part of the members, whose silence says nothing about the store.
+  public Map<String, StatusOutcome> statusesOfSome(Map<String, MemberEndpoint> endpoints) {
     var calls = new LinkedHashMap<String, ListenableFuture<StatusReply>>();
     var outcomes = new LinkedHashMap<String, StatusOutcome>();
     endpoints.forEach((name, endpoint) -> {
@@ -217,9 +226,6 @@ public final class AdminClient implements AutoCloseable {
           outcomes.put(name, await(endpoints.getOrDefault(name, NOWHERE), call, true)));
     } finally {
       askedNanos.remove(Thread.currentThread());
-    }
-    if (outcomes.values().stream().allMatch(StatusOutcome.Silent.class::isInstance)) {
-      logOut();
     }
     return outcomes;
   }
@@ -431,6 +437,8 @@ public final class AdminClient implements AutoCloseable {
   }
 
   public void remove(MemberEndpoint endpoint, String id) {
+    // A member is removed once its clients have left, and the operator is one of them.
+    channels.keySet().stream().filter(each -> id.equals(each.memberId())).forEach(this::drop);
     var request = MemberRemoveRequest.newBuilder().setID(number(id)).build();
     call(
         endpoint,

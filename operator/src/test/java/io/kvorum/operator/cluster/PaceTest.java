@@ -171,7 +171,7 @@ final class PaceTest {
       lengths.add(pace.atRest(s, new Step.Wait(percent + "%"), TEN_MINUTES, _ -> "").length());
     }
 
-    assertThat(lengths).map(Duration::toMillis).containsExactly(500L, 5_000L, 10_000L);
+    assertThat(lengths).map(Duration::toMillis).containsExactly(1_000L, 5_000L, 10_000L);
   }
 
   @Test
@@ -186,6 +186,23 @@ final class PaceTest {
     cluster.runUntil(() -> cluster.record().bootstrapped());
 
     assertThat(Duration.between(started, cluster.now)).isLessThan(Duration.ofMillis(210));
+  }
+
+  @Test
+  void servingVoters_areAskedOnceASecond_whileAnotherIsAwaited() {
+    cluster.form("");
+    cluster.members.fault = CheckedMembers.Fault.SILENT;
+    int idlePasses = cluster.passes;
+    cluster.runUntil(() -> cluster.passes > idlePasses);
+    cluster.forgetWork();
+    cluster.runUntil(() -> cluster.checks > 0);
+    cluster.forgetWork();
+    cluster.members.calls.set(0);
+
+    cluster.runFor(Duration.ofMillis(500));
+
+    assertThat(cluster.passes).isZero();
+    assertThat(cluster.members.calls.get()).isEqualTo(cluster.checks).isPositive();
   }
 
   @Test
