@@ -169,7 +169,7 @@ final class ClusterHealth {
   /// A removed member ends before its Pod shows it, and [MemberProblems] reports a late learner.
   Optional<String> whyUnreachable() {
     return observed.members().stream()
-        .filter(member -> !listKnown || situation().voter(member.name()).isPresent())
+        .filter(member -> !situation.listKnown() || situation.voter(member.name()).isPresent())
         .filter(member -> member.isReady() && member.health() instanceof MemberHealth.Silent)
         .findFirst()
         .map(member ->

@@ -167,6 +167,25 @@ final class StatusBuilderTest {
   }
 
   @Test
+  void readyPodThatIsSilent_isAWarning_whileThePodsRunSeveralStores() {
+    var up = new MemberHealth.Up("1", "1", false);
+    var otherLeader = new MemberHealth.Up("2", "2", false);
+    var silent = new MemberHealth.Silent("refused");
+
+    StoreClusterStatus status =
+        status(
+            List.of(
+                voter(up),
+                member(2, MemberPhase.VOTER, pod(0, Problem.NONE), otherLeader),
+                member(3, MemberPhase.VOTER, pod(0, Problem.NONE), silent)),
+            new ReadResult.Known<>(List.of(new MemberListEntry("1", "demo-1", url(1), false, up))),
+            Map.of(),
+            null);
+
+    assertThat(status.warnings()).extracting(Finding::reason).contains(Reason.UNREACHABLE);
+  }
+
+  @Test
   void warning_namesTheLimitOfAThrottledMember() {
     var members = List.of(voter(new MemberHealth.Silent("rejected")));
     var slow = new MemberDetails(null, null, 0, 100, Long.MAX_VALUE, 0, null, false, Instant.EPOCH);
