@@ -176,11 +176,17 @@ public final class Labels {
         MetadataSpec.NONE.and(object instanceof Pod ? settings.podTemplate().metadata() : null);
     var labels = new TreeMap<>(settings.inheritedMetadata().allLabels());
     var annotations = new TreeMap<>(settings.inheritedMetadata().allAnnotations());
-    if (isIndispensable(settings, object)) {
+    var fromTemplate = new TreeSet<>(own.allAnnotations().keySet());
+    if (isIndispensable(settings, object) && !settings.declinesDoNotDisrupt()) {
       annotations.putIfAbsent(DO_NOT_DISRUPT, "true");
+      // The template's value comes only with a restart, which may wait for a maintenance window.
+      ObjectMeta uninherited = inherit(object.getMetadata(), MetadataSpec.NONE);
+      if (!uninherited.getAnnotations().containsKey(DO_NOT_DISRUPT)) {
+        fromTemplate.remove(DO_NOT_DISRUPT);
+      }
     }
     labels.keySet().removeAll(own.allLabels().keySet());
-    annotations.keySet().removeAll(own.allAnnotations().keySet());
+    annotations.keySet().removeAll(fromTemplate);
     ObjectMeta metadata = inherit(object.getMetadata(), new MetadataSpec(labels, annotations));
     if (object instanceof PersistentVolumeClaim && areOf(settings, metadata.getLabels())) {
       metadata.getAnnotations().put(CLIENT_TLS, KeptAccess.annotation(settings));

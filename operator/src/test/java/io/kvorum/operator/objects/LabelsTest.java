@@ -47,7 +47,8 @@ final class LabelsTest {
         "replicas: 2 | true",
         "replicas: 3 |",
         "replicas: 1, podTemplate: {metadata: {annotations: {karpenter.sh/do-not-disrupt: 1s}}} | 1s",
-        "replicas: 1, inheritedMetadata: {annotations: {karpenter.sh/do-not-disrupt: 1s}} | 1s"
+        "replicas: 1, inheritedMetadata: {annotations: {karpenter.sh/do-not-disrupt: 1h}} | 1h",
+        "replicas: 1, inheritedMetadata: {annotations: {karpenter.sh/do-not-disrupt: 'false'}} |"
       })
   void memberWithoutWhichThereIsNoQuorum_keepsItsNodeFromKarpenter(
       String spec, @Nullable String expected) {
@@ -71,6 +72,18 @@ final class LabelsTest {
 
     assertThat(Labels.inherit(three, pod).getAnnotations())
         .doesNotContainKey(Labels.DO_NOT_DISRUPT);
+  }
+
+  @Test
+  void protectionFromKarpenter_lasts_untilTheRestartThatBringsTheTemplatesAnnotation() {
+    Pod pod = ClusterObjects.pod(Demo.settings("replicas: 1"), Demo.createPod(Scheme.HTTP));
+    ClusterSettings edited =
+        Demo.settings(
+            "replicas: 1, podTemplate: {metadata: {annotations: {%s: 'true'}}}"
+                .formatted(Labels.DO_NOT_DISRUPT));
+
+    assertThat(Labels.inherit(edited, pod).getAnnotations())
+        .containsEntry(Labels.DO_NOT_DISRUPT, "true");
   }
 
   @ParameterizedTest
