@@ -42,7 +42,9 @@ final class WarmUpIT {
             .containsOnlyOnce("now serving peer/client/metrics")
             .containsPattern("the code is compiled|the time is over")
             .doesNotContain("TLS files", "\"rounds\":0");
-        assertThat(page(follower, "/metrics").body()).containsPattern("current_revision 1\n");
+        assertThat(page(follower, "/metrics").body())
+            .containsPattern("current_revision 1\n")
+            .containsPattern("etcd_server_healthcheck\\{name=\"warmed_up\",type=\"readyz\"} 1");
 
         restart(cluster, follower, options, "1h");
         assertThat(page(follower, "/readyz").body()).contains("[-]warmed_up failed");

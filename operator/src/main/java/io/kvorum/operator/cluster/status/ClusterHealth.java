@@ -165,8 +165,8 @@ final class ClusterHealth {
         : "only %d of %d voters are healthy".formatted(healthyVoters, voters());
   }
 
-  /// Why the operator cannot reach a member whose Pod is ready; empty if it reaches all of them.
-  /// A removed member ends before its Pod shows it, and [MemberProblems] reports a late learner.
+  /// Why the operator cannot reach a member whose Pod is ready; empty if it reaches all of them. A
+  /// removed member ends before its Pod shows it, and [MemberProblems] reports a late learner.
   Optional<String> whyUnreachable() {
     return observed.members().stream()
         .filter(member -> !situation.listKnown() || situation.voter(member.name()).isPresent())

@@ -10,6 +10,7 @@ import io.kvorum.node.transport.http.HttpCall;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
 /// `/livez` and `/readyz`, and their individual checks. `/livez` tells whether the process can read
@@ -18,6 +19,9 @@ final class HealthChecks {
 
   private final LocalStatus status;
   private final HealthCounts counts;
+
+  /// Whether the metrics last showed a warm-up. Its check ends with it, and must not stay failed.
+  private final AtomicBoolean showsWarmUp = new AtomicBoolean();
 
   HealthChecks(LocalStatus status, HealthCounts counts) {
     this.status = status;
@@ -46,6 +50,9 @@ final class HealthChecks {
     String[] words = call.path().substring(1).split("/", 2);
     String type = words[0];
     boolean isWarm = status.counters().warmingUp.sum() == 0;
+    if (type.equals("readyz") && showsWarmUp.getAndSet(!isWarm) && isWarm) {
+      counts.check(type, Check.WARMED_UP.text, true);
+    }
     List<Check> all =
         type.equals("livez")
             ? List.of(Check.SERIALIZABLE_READ)
