@@ -305,14 +305,18 @@ final class FaultScenario {
     idle = usual;
   }
 
-  /// Every Pod is evicted, also while the cluster can't grow, unless two are left of more. Three
-  /// voters keep their quorum.
+  /// Every Pod is evicted, also while the cluster can't grow, unless one or two voters are to
+  /// become more. Three voters keep their quorum.
   private void drain() {
     int voters = world.desired.replicas();
     if (voters != 2 && random.nextBoolean()) {
       fillQuota();
       world.scale(5);
       runFor(Duration.ofSeconds(random.nextInt(1, 200)));
+      if (world.store.voters().size() == 1) {
+        requireVoterStays();
+        return;
+      }
     }
     for (String name : List.copyOf(world.kubernetes.pods.keySet())) {
       Instant limit = world.now.plus(Duration.ofMinutes(5));
@@ -323,6 +327,14 @@ final class FaultScenario {
       assertThat(world.now).as("the end of the eviction of %s", name).isBeforeOrEqualTo(limit);
       assertThat(voters < 3 || world.hasQuorum()).as("a quorum without %s", name).isTrue();
     }
+  }
+
+  private void requireVoterStays() {
+    runFor(Duration.ofMinutes(3));
+    for (String name : List.copyOf(world.kubernetes.pods.keySet())) {
+      var _ = world.evict(name);
+    }
+    assertThat(world.hasQuorum()).as("a quorum after the drain of a single voter").isTrue();
   }
 
   private void wakeWithoutRecords() {
