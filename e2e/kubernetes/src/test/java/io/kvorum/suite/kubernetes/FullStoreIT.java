@@ -57,7 +57,7 @@ final class FullStoreIT {
         NAME,
         "%s storage: {size: %s, retention: {whenDeleted: Delete}}, config: {autoCompaction: {retention: 2s}}"
             .formatted(engine, size));
-    try (var client = new StoreClient(kubernetes.awaitEndpoints(NAME, 3).getFirst(), BOUND)) {
+    try (var client = connect()) {
       var writes = new AtomicInteger();
       Kubernetes.await(
           "a key is overwritten beyond the quota",
@@ -78,13 +78,19 @@ final class FullStoreIT {
     kubernetes.patch(NAME, "{\"storage\":{\"size\":\"1Gi\"}}");
     kubernetes.awaitCondition(NAME, "Ready", "3 of 3");
     List<String> pods = podUids();
-    try (var client = new StoreClient(kubernetes.awaitEndpoints(NAME, 3).getFirst(), BOUND)) {
+    try (var client = connect()) {
       IntStream.range(0, OVERFLOW).forEach(i -> client.put("more" + i, VALUE));
     }
 
     kubernetes.patch(NAME, "{\"config\":{\"quotaBackendBytes\":\"16Mi\"}}");
     kubernetes.awaitCondition(NAME, "Stalled", "too much for a quota of 16Mi");
     assertThat(podUids()).isEqualTo(pods);
+  }
+
+  /// Uses the Service, because a member that lacks CPU time sends its clients to the others.
+  private StoreClient connect() {
+    kubernetes.awaitEndpoints(NAME, 3);
+    return new StoreClient(kubernetes.service(NAME), BOUND);
   }
 
   /// A compaction may still make room, so it goes on until the status tells of the alarm.
