@@ -84,6 +84,7 @@ final class MemberAnyLogTest {
 
   @Test
   void commandsThatCannotBeRead_areRejectedByTheLeader_whichGoesOn() throws Exception {
+    NoisyLoggers.muteAsAMemberDoes();
     var grpc = Logger.getLogger("io.grpc");
     var failures = new Failures();
     grpc.addHandler(failures);
@@ -107,7 +108,7 @@ final class MemberAnyLogTest {
     assertThat(failures.causes).isEmpty();
   }
 
-  /// What gRPC writes down with a stack trace.
+  /// What gRPC would write to a member's log with a stack trace.
   private static final class Failures extends Handler {
     private final Queue<Throwable> causes = new ConcurrentLinkedQueue<>();
 

@@ -2,6 +2,7 @@ package io.kvorum.node.server.listener;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.server.NoisyLoggers;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Http;
 import java.io.ByteArrayOutputStream;
@@ -13,8 +14,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -41,12 +40,9 @@ final class FloodTest {
   private static final byte END_STREAM = 1;
   private static final byte END_HEADERS = 4;
 
-  /// A member turns these warnings off in `Logs`, which the fixture does not configure.
-  private static final Logger STREAM_ERRORS = Logger.getLogger("io.grpc.netty.NettyServerHandler");
-
   @BeforeAll
   static void logAsAMemberDoes() {
-    STREAM_ERRORS.setLevel(Level.SEVERE);
+    NoisyLoggers.muteAsAMemberDoes();
   }
 
   /// What is sent again and again.

@@ -42,7 +42,7 @@ public final class Logs {
 
   /// These loggers warn with a stack trace about things that any client can repeat at will:
   /// disconnecting during a response, or sending an oversized or unknown-compressed message.
-  static final List<String> NOISY =
+  public static final List<String> NOISY =
       List.of(
           "io.grpc.netty.NettyServerHandler",
           "io.grpc.netty.NettyServerStream",
