@@ -42,7 +42,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -384,20 +383,9 @@ public final class ClusterSettings {
     return Objects.requireNonNullElse(spec.podTemplate(), PodTemplateSpec.NONE);
   }
 
-  /// It leaves out a declined [Labels#DO_NOT_DISRUPT], because a policy may forbid that key.
   public MetadataSpec inheritedMetadata() {
-    MetadataSpec wanted = Objects.requireNonNullElse(spec.inheritedMetadata(), MetadataSpec.NONE);
-    if (!declinesDoNotDisrupt()) {
-      return wanted;
-    }
-    var annotations = new TreeMap<>(wanted.allAnnotations());
-    annotations.remove(Labels.DO_NOT_DISRUPT);
-    return new MetadataSpec(wanted.labels(), annotations);
-  }
-
-  boolean declinesDoNotDisrupt() {
-    MetadataSpec wanted = spec.inheritedMetadata();
-    return wanted != null && "false".equals(wanted.allAnnotations().get(Labels.DO_NOT_DISRUPT));
+    return DoNotDisrupt.withoutDeclined(
+        Objects.requireNonNullElse(spec.inheritedMetadata(), MetadataSpec.NONE));
   }
 
   public String clientService() {

@@ -129,9 +129,6 @@ public final class Labels {
   /// manifests.
   public static final String INSTANCE = "app.kubernetes.io/instance";
 
-  /// On a Pod: Karpenter does not choose to remove its node. It spares no node for a local volume.
-  public static final String DO_NOT_DISRUPT = "karpenter.sh/do-not-disrupt";
-
   /// The keys that an object has from the spec, so that they can be removed again.
   private static final String INHERITED_LABELS = "kvorum.io/inherited-labels";
 
@@ -176,34 +173,17 @@ public final class Labels {
         MetadataSpec.NONE.and(object instanceof Pod ? settings.podTemplate().metadata() : null);
     var labels = new TreeMap<>(settings.inheritedMetadata().allLabels());
     var annotations = new TreeMap<>(settings.inheritedMetadata().allAnnotations());
-    var fromTemplate = new TreeSet<>(own.allAnnotations().keySet());
-    if (isIndispensable(settings, object) && !settings.declinesDoNotDisrupt()) {
-      annotations.putIfAbsent(DO_NOT_DISRUPT, "true");
-      // The template's value comes only with a restart, which may wait for a maintenance window.
-      ObjectMeta uninherited = inherit(object.getMetadata(), MetadataSpec.NONE);
-      if (!uninherited.getAnnotations().containsKey(DO_NOT_DISRUPT)) {
-        fromTemplate.remove(DO_NOT_DISRUPT);
-      }
-    }
     labels.keySet().removeAll(own.allLabels().keySet());
-    annotations.keySet().removeAll(fromTemplate);
+    annotations.keySet().removeAll(own.allAnnotations().keySet());
+    if (object instanceof Pod pod) {
+      DoNotDisrupt.valueFor(settings, pod)
+          .ifPresent(value -> annotations.put(DoNotDisrupt.KEY, value));
+    }
     ObjectMeta metadata = inherit(object.getMetadata(), new MetadataSpec(labels, annotations));
     if (object instanceof PersistentVolumeClaim && areOf(settings, metadata.getLabels())) {
       metadata.getAnnotations().put(CLIENT_TLS, KeptAccess.annotation(settings));
     }
     return metadata;
-  }
-
-  /// Whether this is the Pod of a member that could not be replaced, because the others are no
-  /// quorum. A hibernation changes nothing, because the members still run for their last backup.
-  private static boolean isIndispensable(ClusterSettings settings, HasMetadata object) {
-    int replicas = settings.spec().replicas();
-    ObjectMeta metadata = object.getMetadata();
-    return object instanceof Pod
-        && metadata.getLabels().containsKey(MEMBER)
-        && (replicas == 0
-            ? "true".equals(metadata.getAnnotations().get(DO_NOT_DISRUPT))
-            : replicas <= 2);
   }
 
   /// Whether the object has exactly the metadata that it should inherit.

@@ -55,7 +55,7 @@ final class LabelsTest {
     ClusterSettings settings = Demo.settings(spec);
     Pod pod = ClusterObjects.pod(settings, Demo.createPod(Scheme.HTTP));
 
-    assertThat(pod.getMetadata().getAnnotations().get(Labels.DO_NOT_DISRUPT)).isEqualTo(expected);
+    assertThat(pod.getMetadata().getAnnotations().get(DoNotDisrupt.KEY)).isEqualTo(expected);
     assertThat(Labels.hasInherited(settings, pod)).isTrue();
   }
 
@@ -67,11 +67,11 @@ final class LabelsTest {
     assertThat(Labels.hasInherited(one, pod)).isFalse();
 
     pod.setMetadata(Labels.inherit(one, pod));
-    assertThat(pod.getMetadata().getAnnotations()).containsEntry(Labels.DO_NOT_DISRUPT, "true");
+    assertThat(pod.getMetadata().getAnnotations()).containsEntry(DoNotDisrupt.KEY, "true");
     assertThat(PodRevision.identity(one, pod)).isEqualTo(one.desired().templates().http());
 
     assertThat(Labels.inherit(three, pod).getAnnotations())
-        .doesNotContainKey(Labels.DO_NOT_DISRUPT);
+        .doesNotContainKey(DoNotDisrupt.KEY);
   }
 
   @Test
@@ -80,10 +80,10 @@ final class LabelsTest {
     ClusterSettings edited =
         Demo.settings(
             "replicas: 1, podTemplate: {metadata: {annotations: {%s: 'true'}}}"
-                .formatted(Labels.DO_NOT_DISRUPT));
+                .formatted(DoNotDisrupt.KEY));
 
     assertThat(Labels.inherit(edited, pod).getAnnotations())
-        .containsEntry(Labels.DO_NOT_DISRUPT, "true");
+        .containsEntry(DoNotDisrupt.KEY, "true");
   }
 
   @ParameterizedTest
