@@ -623,7 +623,7 @@ public final class AdminClient implements AutoCloseable {
     return false;
   }
 
-  private static String why(Status status) {
+  static String why(Status status) {
     if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
       // gRPC's own message includes timings, which would change the status on every call.
       return "request timed out";
