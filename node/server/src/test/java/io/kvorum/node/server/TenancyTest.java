@@ -272,7 +272,10 @@ final class TenancyTest {
         assertThat(put(full, "a/" + key, 6_000, 0)).isEqualTo("OK");
       }
 
-      assertThat(put(full, "a/3", 6_000, 0)).endsWith(ApiError.TENANT_FULL.text());
+      assertThat(put(full, "a/3", 6_000, 0))
+          .endsWith(
+              "%s (it uses %d of 20000 bytes, and this write needs 6259)"
+                  .formatted(ApiError.TENANT_FULL.text(), 3 * Rows.cost(3, 6_000)));
       assertThat(put(as(node, "b"), "b/1", 6_000, 0)).isEqualTo("OK");
       var _ =
           KVGrpc.newBlockingStub(full)

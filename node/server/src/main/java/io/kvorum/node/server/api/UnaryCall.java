@@ -1,5 +1,6 @@
 package io.kvorum.node.server.api;
 
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.kv.model.Outcome;
@@ -83,6 +84,10 @@ public abstract class UnaryCall<T> extends PendingCall {
         rejections().increment();
         fail(ApiErrors.of(rejected));
       }
+      case Answer.Applied(Outcome.TenantFull(long used, long quota, long needed)) ->
+          end(
+              ApiError.TENANT_FULL.exception(
+                  "it uses %d of %d bytes, and this write needs %d".formatted(used, quota, needed)));
       case Answer.Applied(Outcome.Failure failure) -> fail(ApiErrors.of(failure));
       case Answer.Applied _,
           Answer.ReadReady _,
@@ -147,10 +152,14 @@ public abstract class UnaryCall<T> extends PendingCall {
   }
 
   public void fail(ApiError error) {
+    end(error.exception());
+  }
+
+  private void end(StatusRuntimeException error) {
     memory.close();
     if (client != null && isOpen() && !hasEnded) {
       hasEnded = true;
-      client.onError(error.exception());
+      client.onError(error);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.kvorum.node.transport.logging;
 
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
@@ -46,9 +47,13 @@ public enum Protection {
     return error;
   }
 
-  /// The protection for which this error is registered, if any.
+  /// The protection for which this error, or the one that is its cause, is registered.
   static @Nullable Protection of(Status status) {
-    return status.isOk() ? null : BY_ERROR.get(status);
+    if (status.isOk()) {
+      return null;
+    }
+    return BY_ERROR.get(
+        status.getCause() instanceof StatusRuntimeException cause ? cause.getStatus() : status);
   }
 
   public String label() {

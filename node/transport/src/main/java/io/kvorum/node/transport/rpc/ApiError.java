@@ -3,6 +3,7 @@ package io.kvorum.node.transport.rpc;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.node.core.kv.model.KeyValue;
+import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.transport.logging.Protection;
 
 /// Every error a client can see, with the code and the text that etcd answers. Clients compare the
@@ -89,7 +90,11 @@ public enum ApiError {
       "kvorum: too many archives hold this cluster's history; release one with ctl backup release"),
   TENANT_FULL(
       Protection.TENANT_QUOTA,
-      "kvorum: the tenant has reached its quota or its limit of leases; delete keys or leases, or ask for a larger quota"),
+      "kvorum: the tenant has reached its quota; delete keys, or ask for a larger quota"),
+  TENANT_OUT_OF_LEASES(
+      Protection.TENANT_QUOTA,
+      "kvorum: the tenant has reached its limit of %d leases; revoke some, or let keys share them"
+          .formatted(Tenant.MAX_LEASES)),
   AWAITING_AUTH(
       Status.Code.UNAVAILABLE,
       "kvorum: the cluster serves no clients until authentication is set up"),
@@ -200,5 +205,13 @@ public enum ApiError {
   /// Returns the exception to end a call with. It is shared, so its stack trace is meaningless.
   public StatusRuntimeException exception() {
     return exception;
+  }
+
+  /// The same, with the figures of one call after the text. Its cause is the shared exception.
+  public StatusRuntimeException exception(String figures) {
+    return status()
+        .withDescription(text + " (" + figures + ")")
+        .withCause(exception)
+        .asRuntimeException();
   }
 }

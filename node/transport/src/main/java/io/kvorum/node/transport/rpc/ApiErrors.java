@@ -22,6 +22,7 @@ public final class ApiErrors {
       case Outcome.TooManyHolds _ -> ApiError.TOO_MANY_HOLDS;
       case Outcome.NoSpace _ -> ApiError.NO_SPACE;
       case Outcome.TenantFull _ -> ApiError.TENANT_FULL;
+      case Outcome.TenantOutOfLeases _ -> ApiError.TENANT_OUT_OF_LEASES;
       case Outcome.Corrupt _ -> ApiError.CORRUPT;
       case Outcome.EmptyKey _ -> ApiError.KEY_NOT_PROVIDED;
       case Outcome.ValueProvided _ -> ApiError.VALUE_PROVIDED;

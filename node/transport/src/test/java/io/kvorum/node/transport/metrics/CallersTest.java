@@ -100,6 +100,13 @@ final class CallersTest {
     assertThat(protections.count(Protection.LEASES)).isEqualTo(1);
   }
 
+  @Test
+  void ownLimit_countsAsAProtection_alsoWithItsFigures() {
+    put("a/", ApiError.TENANT_FULL.exception("9 of 10 bytes").getStatus());
+
+    assertThat(protections.count(Protection.TENANT_QUOTA)).isEqualTo(1);
+  }
+
   private static List<String> logOf(Runnable action) {
     var lines = new ListAppender<ILoggingEvent>();
     lines.start();

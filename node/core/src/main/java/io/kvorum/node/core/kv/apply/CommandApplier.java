@@ -227,11 +227,12 @@ final class CommandApplier implements Access.Leases {
       return null;
     }
     TenantUsage usage = workspace.usage(tenant);
-    boolean isFull =
-        command instanceof Command.LeaseGrant
-            ? usage.leases() >= Tenant.MAX_LEASES
-            : tenant.quotaBytes() > 0 && usage.bytes() + cost > tenant.quotaBytes();
-    return isFull ? new Outcome.TenantFull() : null;
+    if (command instanceof Command.LeaseGrant) {
+      return usage.leases() >= Tenant.MAX_LEASES ? new Outcome.TenantOutOfLeases() : null;
+    }
+    return tenant.quotaBytes() > 0 && usage.bytes() + cost > tenant.quotaBytes()
+        ? new Outcome.TenantFull(usage.bytes(), tenant.quotaBytes(), cost)
+        : null;
   }
 
   @Override

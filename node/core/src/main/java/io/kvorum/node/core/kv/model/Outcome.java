@@ -147,8 +147,11 @@ public sealed interface Outcome {
   /// A member has raised NO_SPACE.
   record NoSpace() implements Failure {}
 
-  /// A [Tenant] has reached its quota, or its limit of leases.
-  record TenantFull() implements Failure {}
+  /// A write needs more of a [Tenant]'s quota than is left. All figures are bytes.
+  record TenantFull(long used, long quota, long needed) implements Failure {}
+
+  /// A tenant has [Tenant#MAX_LEASES].
+  record TenantOutOfLeases() implements Failure {}
 
   /// A member has raised CORRUPT.
   record Corrupt() implements Failure {}
