@@ -291,8 +291,9 @@ final class AuthInterceptor implements ServerInterceptor {
   }
 
   private Flow flowOf(ConnectionMemory connection, Identity identity) {
-    Tenant tenant = Access.of(views.accounts(), identity).tenant();
-    return connection.calledBy(identity.user(), tenant == null ? "" : tenant.prefix().toString());
+    Accounts accounts = views.accounts();
+    Tenant tenant = Access.of(accounts, identity).tenant();
+    return connection.calledBy(identity.user(), tenant == null ? "" : accounts.nameOf(tenant));
   }
 
   private @Nullable ApiError rejection(String method, ClientIdentity caller) {

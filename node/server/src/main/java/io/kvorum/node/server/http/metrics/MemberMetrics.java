@@ -163,6 +163,10 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
     return page.scrape();
   }
 
+  public CompletableFuture<HttpAnswer> scrapeForClients() {
+    return page.scrapeForClients();
+  }
+
   private void registerVersions() {
     info(
         "etcd_server_version",
