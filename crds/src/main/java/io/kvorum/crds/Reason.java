@@ -76,6 +76,7 @@ public enum Reason implements ApiName {
   UNARCHIVED_REVISIONS,
   THROTTLED,
   MEMORY_LOWERED,
+  TENANT_NEARLY_FULL,
 
   // Warnings of values in a spec that usually are a mistake.
   EVEN_REPLICAS,

@@ -116,7 +116,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
                 client,
                 caches,
                 new InstalledCrds(client),
-                new UserReconciler(client),
+                new UserReconciler(client, new EventRecorder(client, config.identity())),
                 config.podPolicy(),
                 stores,
                 new EventRecorder(client, config.identity()),

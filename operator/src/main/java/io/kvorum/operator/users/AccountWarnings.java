@@ -13,8 +13,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/// What the owner of a cluster should know about the accounts that the operator does not manage.
+/// What the owner of a cluster should know about its tenants' limits, and about the accounts that
+/// the operator does not manage.
 public final class AccountWarnings {
+  static final Set<Reason> REASONS =
+      Set.of(Reason.UNDECLARED_AUTH, Reason.UNDECLARED_USERS, Reason.TENANT_NEARLY_FULL);
+
   /// The length limit for the user names in a warning. A status must stay small.
   private static final int MAX_NAMES_CHARS = 4_000;
 
@@ -44,7 +48,9 @@ public final class AccountWarnings {
                     ofFormerTenants(seen.store()),
                     explained,
                     "a prefix that spec.auth.tenants does not list is open to users that the operator does not manage; adopt or delete"));
-    return Stream.concat(ofAuth.stream(), ofUsers.stream()).toList();
+    return Stream.of(ofAuth, ofUsers, TenantUse.warningOfFullest(TenantUse.all(seen)))
+        .flatMap(Optional::stream)
+        .toList();
   }
 
   /// The warning for data that came with authentication, while the spec says nothing about it.

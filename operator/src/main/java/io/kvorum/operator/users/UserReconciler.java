@@ -22,6 +22,7 @@ import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.proto.tenancy.TenantLimits;
 import io.kvorum.operator.certificates.CertificateObserver;
 import io.kvorum.operator.kubernetes.ApiOutage;
+import io.kvorum.operator.kubernetes.EventRecorder;
 import io.kvorum.operator.kubernetes.KubernetesClients;
 import io.kvorum.operator.kubernetes.Trimming;
 import io.kvorum.operator.store.AdminClient;
@@ -77,6 +78,7 @@ public final class UserReconciler implements Reconciler<StoreUser> {
   private static final String BY_NAME = "name";
 
   private final KubernetesClient client;
+  private final EventRecorder events;
   private final InstantSource clock = InstantSource.system();
   private final Map<ResourceID, ClusterAccounts> clusters = new ConcurrentHashMap<>();
   private final LoadingCache<String, Lock> turns =
@@ -85,8 +87,9 @@ public final class UserReconciler implements Reconciler<StoreUser> {
   private final SimpleInboundEventSource<StoreUser> wakeUps = new SimpleInboundEventSource<>();
   private volatile @Nullable IndexerResourceCache<StoreUser> cache;
 
-  public UserReconciler(KubernetesClient client) {
+  public UserReconciler(KubernetesClient client, EventRecorder events) {
     this.client = client;
+    this.events = events;
   }
 
   public static ResourceID clusterOf(StoreUser user) {
@@ -166,7 +169,7 @@ public final class UserReconciler implements Reconciler<StoreUser> {
 
   /// Reconciles one user, and writes its status. Returns false if that must be repeated soon.
   boolean pass(StoreUser user, List<StoreUser> namesakes) {
-    var status = new UserStatuses(client, user, clock.instant());
+    var status = new UserStatuses(client, events, user, clock.instant());
     ClusterAccounts accounts = clusters.get(clusterOf(user));
     ClusterAccounts.Session session = accounts == null ? null : accounts.session().orElse(null);
     if (accounts == null || session == null) {

@@ -7,10 +7,9 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.crds.StoreUserStatus;
 import io.kvorum.crds.TlsSpec;
-import io.kvorum.node.proto.tenancy.ListedRole;
 import io.kvorum.node.proto.tenancy.ListedUser;
-import io.kvorum.node.proto.tenancy.TenantLimits;
 import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.kubernetes.EventRecorder;
 import io.kvorum.operator.model.Obstacle;
 import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.objects.ClusterSettings;
@@ -20,9 +19,10 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
 
 /// Writes the status of a StoreUser.
-record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
+record UserStatuses(KubernetesClient client, EventRecorder events, StoreUser user, Instant now) {
   /// The reasons for which nobody has to act on the StoreUser.
   private static final Set<Reason> PASSING =
       Set.of(Reason.PROGRESSING, Reason.NO_QUORUM, Reason.PAUSED);
@@ -72,14 +72,14 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
                         .formatted(String.join(", ", previous), until),
                 earlierCertificates(seen.settings()));
     String namespace = user.getMetadata().getNamespace();
-    TenantLimits tenant = seen.tenant(namespace);
-    ListedRole role = seen.store().role(tenant == null ? "" : Grant.tenantRole(namespace, tenant));
+    Optional<TenantUse> tenant = TenantUse.of(seen, namespace);
+    Optional<Finding> fullness = tenant.flatMap(TenantUse::warning);
     int users = seen.store().suffixes(Grant.USER_ROLE + namespace + "/").size();
-    boolean updatesUsage =
-        role.hasTenant()
-            && (before().keys() == null
+    Optional<TenantUse> update =
+        tenant.filter(_ ->
+            before().keys() == null
+                || !fullness.equals(fullness(before()))
                 || ThreadLocalRandom.current().nextInt(users + 1) <= USAGE_UPDATES);
-    long quota = role.getTenant().getQuotaBytes();
     write(
         Optional.ofNullable(report.finding())
             .or(() -> unenforced(seen))
@@ -87,14 +87,21 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
         new StoreUserStatus(
             null,
             null,
-            null,
+            fullness.stream().toList(),
             usable.username(),
             user.secretName(),
             until == null ? null : previous,
             until,
-            updatesUsage ? Long.valueOf(role.getKeys()) : before().keys(),
-            updatesUsage ? Long.valueOf(role.getBytes()) : before().bytes(),
-            quota == 0 ? null : quota));
+            update.map(TenantUse::keys).orElse(before().keys()),
+            update.map(TenantUse::bytes).orElse(before().bytes()),
+            tenant.map(TenantUse::quotaBytes).filter(quota -> quota > 0).orElse(null)));
+  }
+
+  /// The warning that the user's tenant is near a limit.
+  private static Optional<Finding> fullness(StoreUserStatus status) {
+    return Objects.requireNonNullElse(status.warnings(), List.<Finding>of()).stream()
+        .filter(warning -> warning.reason() == Reason.TENANT_NEARLY_FULL)
+        .findFirst();
   }
 
   /// Why the user's permissions mean nothing. Only a spec may choose that, with `enabled: false`.
@@ -119,7 +126,7 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
             .formatted(UserRules.username(user));
   }
 
-  /// Sets the conditions, and takes the other fields from `rest`.
+  /// Sets the conditions and the warnings of the spec, and takes all else from `rest`.
   private void write(Finding finding, StoreUserStatus rest) {
     Long generation = user.getMetadata().getGeneration();
     var conditions = new ConditionList(before().conditions(), generation, now);
@@ -130,7 +137,8 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
     } else {
       conditions.add(Obstacle.of(finding));
     }
-    List<Finding> warnings = UserWarnings.of(user);
+    List<Finding> warnings =
+        Stream.concat(UserWarnings.of(user).stream(), fullness(rest).stream()).toList();
     var status =
         new StoreUserStatus(
             generation,
@@ -149,6 +157,9 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
       changed.setSpec(user.getSpec());
       changed.setStatus(status);
       client.resource(changed).updateStatus();
+      fullness(status)
+          .filter(_ -> fullness(before()).isEmpty())
+          .ifPresent(news -> events.record(user, true, news.reason(), news.message()));
     }
   }
 }

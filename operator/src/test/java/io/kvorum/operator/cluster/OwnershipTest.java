@@ -63,7 +63,7 @@ final class OwnershipTest {
             client,
             new Informers(false),
             new InstalledCrds(client),
-            new UserReconciler(client),
+            new UserReconciler(client, new EventRecorder(client, "test")),
             PodPolicy.DEFAULT,
             () -> new AdminClient(new SeenRevisions(), () -> {}),
             new EventRecorder(client, "test"),

@@ -79,7 +79,7 @@ final class PacedCluster implements AutoCloseable {
                 client,
                 api,
                 new InstalledCrds(client),
-                new UserReconciler(client),
+                new UserReconciler(client, new EventRecorder(client, "test")),
                 PodPolicy.DEFAULT,
                 () -> new AdminClient(new SeenRevisions(), () -> {}),
                 new EventRecorder(client, "test"),

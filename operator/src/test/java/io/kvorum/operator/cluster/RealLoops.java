@@ -91,7 +91,7 @@ final class RealLoops implements AutoCloseable {
     var revisions = new SeenRevisions();
     var events = new EventRecorder(client, "test");
     var metrics = new OperatorMetrics(clock);
-    var users = new UserReconciler(client);
+    var users = new UserReconciler(client, events);
     var clusters = new BackupClusters(client, PodPolicy.DEFAULT, revisions, Optional::empty);
     register(
         StoreCluster.class,

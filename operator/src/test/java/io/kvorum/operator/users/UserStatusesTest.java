@@ -48,6 +48,7 @@ import io.kvorum.operator.certificates.CertificateObserver;
 import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.cluster.status.StepResult;
 import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.kubernetes.EventRecorder;
 import io.kvorum.operator.members.PodMapper;
 import io.kvorum.operator.model.AccountsRecord;
 import io.kvorum.operator.model.CertificateState;
@@ -96,6 +97,7 @@ final class UserStatusesTest {
 
   @AutoClose private final CrudServer server = new CrudServer();
   @AutoClose private final KubernetesClient client = server.createClient();
+  private final EventRecorder events = new EventRecorder(client, "test");
 
   private final Set<String> otherRoles = ConcurrentHashMap.newKeySet();
   private final Map<String, String> passwords = new ConcurrentHashMap<>();
@@ -119,7 +121,7 @@ final class UserStatusesTest {
             .build()
             .start();
     otherRoles.add(ROLE);
-    reconciler = new UserReconciler(client);
+    reconciler = new UserReconciler(client, events);
     cluster =
         reconciler.attach(
             Demo.cluster(""),
@@ -328,7 +330,7 @@ final class UserStatusesTest {
     publish("c2");
     pass();
 
-    new UserStatuses(client, app().get(), Instant.now())
+    new UserStatuses(client, events, app().get(), Instant.now())
         .report(new Finding(absence, "it was removed"));
     restore(Map.of());
     pass();
@@ -709,7 +711,7 @@ final class UserStatusesTest {
   private String reported(String spec) {
     var store = StoredAccounts.of(AccountsResponse.getDefaultInstance());
     var usable = new ObservedCredentials.Usable("app", null, true, true, Instant.EPOCH);
-    new UserStatuses(client, app().get(), Instant.now())
+    new UserStatuses(client, events, app().get(), Instant.now())
         .report(
             new AccountStep.Report(null, true),
             ObservedAccounts.of(Demo.settings(spec), store, false),

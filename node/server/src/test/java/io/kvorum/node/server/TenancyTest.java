@@ -16,6 +16,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.etcd.AuthEnableRequest;
@@ -51,6 +52,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -286,6 +288,32 @@ final class TenancyTest {
       assertThat(put(full, "a/3", 6_000, 0)).isEqualTo("OK");
       assertThat(errorOf(() -> setTenant(as(node, "root"), "b", "a/b")))
           .endsWith(ApiError.INVALID_AUTH_MANAGEMENT.text());
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void tenantWithAllItsLeases_getsNoMore_andIsListedSo() throws Exception {
+    try (var cluster = LocalCluster.started(directory, 1)) {
+      LocalCluster.Node node = cluster.node(1);
+      setUp(node);
+      Channel tenant = as(node, "a");
+      LeaseGrpc.LeaseFutureStub leases = LeaseGrpc.newFutureStub(tenant);
+      var request = LeaseGrantRequest.newBuilder().setTTL(1_000).build();
+      for (int granted = 0; granted < Tenant.MAX_LEASES; granted += 100) {
+        for (var call : Stream.generate(() -> leases.leaseGrant(request)).limit(100).toList()) {
+          assertThat(call.get().getID()).isNotZero();
+        }
+      }
+
+      assertThat(errorOf(() -> grant(tenant, 0))).endsWith(ApiError.TENANT_OUT_OF_LEASES.text());
+      assertThat(
+              TenancyGrpc.newBlockingStub(as(node, "root"))
+                  .accounts(AccountsRequest.getDefaultInstance())
+                  .getRolesList())
+          .filteredOn(role -> role.getName().equals("a"))
+          .singleElement()
+          .matches(role -> role.getLeases() == 20_000 && role.getMaxLeases() == 20_000);
     }
   }
 

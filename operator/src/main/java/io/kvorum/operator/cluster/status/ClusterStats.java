@@ -10,6 +10,7 @@ import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Plane;
+import io.kvorum.operator.users.TenantUse;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -28,13 +29,14 @@ public record ClusterStats(
     boolean paused,
     long zones,
     long changes,
-    Map<Plane, Instant> expiries) {
+    Map<Plane, Instant> expiries,
+    List<TenantUse> tenants) {
 
   /// The reasons of `Available` that mean the cluster is not expected to serve.
   private static final Set<Reason> NOT_IN_SERVICE = Set.of(Reason.FORMING, Reason.HIBERNATED);
 
   public static ClusterStats of(
-      DesiredState desired, ObservedState observed, StoreClusterStatus status) {
+      DesiredState desired, ObservedState observed, StoreClusterStatus status, List<TenantUse> tenants) {
     long zones =
         observed.members().stream()
             .filter(ClusterStats::isReadyVoter)
@@ -48,7 +50,8 @@ public record ClusterStats(
         desired.paused(),
         zones,
         observed.clusterRecord().lastChangeId(),
-        observed.certificates().expiries());
+        observed.certificates().expiries(),
+        tenants);
   }
 
   private static boolean isReadyVoter(ObservedMember member) {
@@ -56,7 +59,7 @@ public record ClusterStats(
   }
 
   ClusterStats with(StoreClusterStatus newer) {
-    return new ClusterStats(newer, wanted, paused, zones, changes, expiries);
+    return new ClusterStats(newer, wanted, paused, zones, changes, expiries, tenants);
   }
 
   List<Condition> conditions() {

@@ -8,6 +8,7 @@ import io.kvorum.operator.members.SpaceRules;
 import io.kvorum.operator.model.ByteSizes;
 import io.kvorum.operator.model.Change;
 import io.kvorum.operator.model.DesiredState;
+import io.kvorum.operator.model.Fullness;
 import io.kvorum.operator.model.ListedMember;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.SpaceUsage;
@@ -22,11 +23,6 @@ import java.util.Optional;
 /// Says which limit the store is near or has reached, and who acts next. Shares are rounded, so
 /// that a message does not change with every write.
 final class SpaceProblems {
-  /// The owner is warned when this share of the quota or of a disk is used. The alerts agree.
-  private static final int WARNS_FROM_PERCENT = 80;
-
-  private static final int PERCENT_STEP = 5;
-
   /// How long freeing space may take, once the history is old enough.
   private static final Duration FREES_WITHIN = Duration.ofMinutes(5);
 
@@ -67,7 +63,7 @@ final class SpaceProblems {
               Reason.AS_EXPECTED,
               "the data takes less than %d%% of the quota of %s"
                   .formatted(
-                      WARNS_FROM_PERCENT,
+                      Fullness.WARNS_FROM_PERCENT,
                       ByteSizes.text(
                           members.stream()
                               .mapToLong(member -> member.space().quotaBytes())
@@ -174,7 +170,7 @@ final class SpaceProblems {
 
   private Optional<Finding> diskNearlyFull() {
     return members.stream()
-        .filter(member -> diskPercent(member.space()) >= WARNS_FROM_PERCENT)
+        .filter(member -> diskPercent(member.space()) >= Fullness.WARNS_FROM_PERCENT)
         .max(Comparator.comparingLong(member -> diskPercent(member.space())))
         .map(member ->
             new Finding(
@@ -189,7 +185,7 @@ final class SpaceProblems {
   private Optional<Finding> quotaNearlyFull() {
     return members.stream()
         .map(ObservedMember::space)
-        .filter(usage -> quotaPercent(usage) >= WARNS_FROM_PERCENT)
+        .filter(usage -> quotaPercent(usage) >= Fullness.WARNS_FROM_PERCENT)
         .max(Comparator.comparingLong(this::quotaPercent))
         .map(usage ->
             new Finding(
@@ -206,14 +202,10 @@ final class SpaceProblems {
   }
 
   private long quotaPercent(SpaceUsage usage) {
-    return percent(desired.keptBytes(usage), usage.quotaBytes());
+    return Fullness.percent(desired.keptBytes(usage), usage.quotaBytes());
   }
 
   private static long diskPercent(SpaceUsage usage) {
-    return percent(usage.diskTotalBytes() - usage.diskFreeBytes(), usage.diskTotalBytes());
-  }
-
-  private static long percent(long part, long whole) {
-    return whole == 0 ? 0 : (long) (100.0 * part / whole) / PERCENT_STEP * PERCENT_STEP;
+    return Fullness.percent(usage.diskTotalBytes() - usage.diskFreeBytes(), usage.diskTotalBytes());
   }
 }

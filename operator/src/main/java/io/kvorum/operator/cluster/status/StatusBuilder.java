@@ -74,6 +74,7 @@ public final class StatusBuilder {
           Reason.UNDECLARED_AUTH,
           Reason.UNDECLARED_USERS,
           Reason.MEMORY_LOWERED,
+          Reason.TENANT_NEARLY_FULL,
           Reason.EVEN_REPLICAS,
           Reason.SMALL_QUOTA,
           Reason.SMALL_VOLUME,

@@ -55,6 +55,7 @@ final class Warnings {
             LastBackupRules.unarchived(cluster.situation()).filter(_ -> cluster.isHibernated()),
             cluster.result().accountWarning(Reason.UNDECLARED_AUTH),
             cluster.result().accountWarning(Reason.UNDECLARED_USERS),
+            cluster.result().accountWarning(Reason.TENANT_NEARLY_FULL),
             cluster
                 .clusterRecord()
                 .origin()

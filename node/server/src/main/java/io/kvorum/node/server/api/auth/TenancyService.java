@@ -93,6 +93,8 @@ public final class TenancyService extends TenancyGrpc.TenancyImplBase {
         listed
             .setKeys(usage.keys())
             .setBytes(usage.bytes())
+            .setLeases(usage.leases())
+            .setMaxLeases(Tenant.MAX_LEASES)
             .getTenantBuilder()
             .setPrefix(ResponseWriter.bytes(tenant.prefix()))
             .setQuotaBytes(tenant.quotaBytes());
