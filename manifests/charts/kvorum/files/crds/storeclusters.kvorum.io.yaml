@@ -2094,6 +2094,11 @@ spec:
                 required:
                 - clientTLS
                 type: object
+              certificateExpirationTime:
+                description: Time at which the first of the members' certificates
+                  or their CAs expires. It is not set without TLS.
+                format: date-time
+                type: string
               change:
                 description: The membership change or restart in progress. Only one
                   runs at a time.
@@ -2299,6 +2304,13 @@ spec:
                   be wrong. The column STATUS-AGE shows its age.
                 format: date-time
                 type: string
+              quotaUsedPercent:
+                description: Share of the quota that the fullest member's data takes,
+                  rounded down to a multiple of 5. History that is compacted under
+                  pressure does not count. It is not set while no member reports its
+                  size.
+                format: int32
+                type: integer
               readyReplicas:
                 description: Number of voting members that respond and have a leader.
                 format: int32

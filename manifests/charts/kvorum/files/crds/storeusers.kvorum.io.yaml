@@ -312,7 +312,8 @@ spec:
                 description: Name of the user in the store.
                 type: string
               warnings:
-                description: Values in the spec that apply, but usually are a mistake.
+                description: Values in the spec that apply, but usually are a mistake,
+                  and a limit that the tenant is near.
                 items:
                   properties:
                     message:

@@ -77,6 +77,7 @@ public enum Reason implements ApiName {
   THROTTLED,
   MEMORY_LOWERED,
   TENANT_NEARLY_FULL,
+  CERTIFICATE_EXPIRING,
 
   // Warnings of values in a spec that usually are a mistake.
   EVEN_REPLICAS,

@@ -48,6 +48,12 @@ public record StoreClusterStatus(
     @JsonPropertyDescription(
             "Version of the protocol and data format that all members use. It never decreases. You can roll spec.version back to any version that supports this level. It is not set with the engine Etcd.")
         @Nullable Integer featureLevel,
+    @JsonPropertyDescription(
+            "Share of the quota that the fullest member's data takes, rounded down to a multiple of 5. History that is compacted under pressure does not count. It is not set while no member reports its size.")
+        @Nullable Integer quotaUsedPercent,
+    @JsonPropertyDescription(
+            "Time at which the first of the members' certificates or their CAs expires. It is not set without TLS.")
+        @Nullable Instant certificateExpirationTime,
     @JsonPropertyDescription("Status of each member.") @Nullable List<MemberStatus> members,
     @JsonPropertyDescription(
             "The membership change or restart in progress. Only one runs at a time.")
@@ -69,7 +75,7 @@ public record StoreClusterStatus(
   public static final StoreClusterStatus EMPTY =
       new StoreClusterStatus(
           null, null, null, null, null, null, null, null, null, null, null, null, null, null, null,
-          null, null, null, null, null, null);
+          null, null, null, null, null, null, null, null);
 
   /// Leaves out a warning without a reason, and a change without a type. A value of a later
   /// operator is read as null, and with such a part the API server would reject the whole status.

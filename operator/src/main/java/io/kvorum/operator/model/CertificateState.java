@@ -1,9 +1,11 @@
 package io.kvorum.operator.model;
 
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -80,6 +82,11 @@ public record CertificateState(
   /// A state in which nothing can be done.
   public static CertificateState broken(String fault) {
     return new CertificateState(List.of(), fault, false, "", Map.of());
+  }
+
+  /// When the first bundle expires; empty without one.
+  public Optional<Instant> firstExpiry() {
+    return expiries.values().stream().min(Comparator.naturalOrder());
   }
 
   public CertificateState withSharedAuthority(@Nullable String name) {

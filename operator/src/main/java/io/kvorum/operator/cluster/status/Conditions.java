@@ -23,7 +23,6 @@ import io.kvorum.operator.recovery.EmptyStart;
 import io.kvorum.operator.standby.StandbyHealthRules;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -379,8 +378,7 @@ final class Conditions {
                 TlsRotationRules.overlap(observed.certificates())
                     .map(what -> new Finding(Reason.AWAITING_APPLICATIONS, what)))
             .or(() ->
-                observed.certificates().expiries().values().stream()
-                    .min(Comparator.naturalOrder())
+                observed.certificates().firstExpiry()
                     .map(end -> asExpected("the earliest certificate expires at " + end)))
             .orElse(asExpected("TLS is disabled")));
   }

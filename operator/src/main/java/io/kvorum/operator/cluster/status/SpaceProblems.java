@@ -201,6 +201,13 @@ final class SpaceProblems {
             desired.quota().field(), desired.quota().compactsUnderPressure() ? "" : " and compact");
   }
 
+  /// That of the fullest member; empty if none reports its size.
+  Optional<Integer> quotaPercent() {
+    return members.stream()
+        .map(member -> (int) quotaPercent(member.space()))
+        .max(Comparator.naturalOrder());
+  }
+
   private long quotaPercent(SpaceUsage usage) {
     return Fullness.percent(desired.keptBytes(usage), usage.quotaBytes());
   }

@@ -16,19 +16,26 @@ import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.MixedStores;
 import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.RestoreRecord;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.PodTemplate;
 import io.kvorum.operator.recovery.LateRestoreRules;
 import io.kvorum.operator.standby.StandbyHealthRules;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /// What the owner should know although the operator goes on. Each reason occurs at most once,
 /// because it is the key of the list in the API.
 final class Warnings {
+  /// The alert agrees.
+  private static final Duration WARNS_BEFORE_EXPIRY = Duration.ofDays(14);
+
   private Warnings() {}
 
   static List<Finding> of(ClusterHealth cluster) {
@@ -48,6 +55,7 @@ final class Warnings {
                     settings.spec().tls().client(), cluster.observed().certificates())
                 .map(why -> new Finding(Reason.AWAITING_APPLICATIONS, why)),
             sharedAuthority(cluster),
+            expiringCertificate(cluster),
             unappliedFields(cluster),
             unusedVolumes(cluster),
             keptVolumes(cluster),
@@ -73,6 +81,22 @@ final class Warnings {
                 Reason.SHARED_AUTHORITY,
                 "the peers' CA %s also signs for clients, and each of its certificates gives full access to the data; give spec.tls.peer a CA that signs nothing else, such as with source: Operator"
                     .formatted(name)));
+  }
+
+  /// Only of the owner's Secret. The other sources renew theirs, which may live for only a day.
+  private static Optional<Finding> expiringCertificate(ClusterHealth cluster) {
+    Instant soon = cluster.observed().now().plus(WARNS_BEFORE_EXPIRY);
+    return cluster.observed().certificates().expiries().entrySet().stream()
+        .filter(expiry -> expiry.getValue().isBefore(soon))
+        .sorted(Map.Entry.<Plane, Instant>comparingByValue().thenComparing(Map.Entry::getKey))
+        .flatMap(expiry ->
+            Stream.ofNullable(cluster.settings().tls(expiry.getKey()).secretRef())
+                .map(secret ->
+                    new Finding(
+                        Reason.CERTIFICATE_EXPIRING,
+                        "the members' %s certificate or its CA is valid only until %s; put a renewed one into Secret %s"
+                            .formatted(expiry.getKey().text(), expiry.getValue(), secret.name()))))
+        .findFirst();
   }
 
   private static Optional<Finding> otherCluster(ClusterHealth cluster) {

@@ -47,6 +47,14 @@ final class SpaceProblemsTest {
     assertThat(ConditionList.holds(status.conditions(), ConditionType.STALLED)).isFalse();
   }
 
+  @Test
+  void useOfTheQuota_isTheFigureOfTheWarning() {
+    StoreClusterStatus status = status("", usage(95, 87, 100), false, null);
+
+    assertThat(status.quotaUsedPercent()).isEqualTo(85);
+    assertThat(space(status)).contains("85%");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -97,6 +97,37 @@ final class StatusBuilderTest {
             "True Progressing restarting the members for the new settings: 1 of 3 done; a wait");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          source: Secret, secretRef: {name: own} | 3  | true
+          source: Secret, secretRef: {name: own} | 14 | false
+          source: Operator                       | 3  | false
+          """)
+  void certificateThatNothingRenews_isAWarning_inItsLast14Days(
+      String tls, int days, boolean warns) {
+    Instant end = Instant.EPOCH.plus(Duration.ofDays(days));
+    var certificates =
+        new CertificateState(
+            List.of(), null, true, "", Map.of(Plane.CLIENT, end, Plane.PEER, end.plusSeconds(1)));
+
+    StoreClusterStatus status =
+        StatusBuilder.of(
+            Demo.cluster(""),
+            Demo.settings("tls: {client: {" + tls + "}}"),
+            Demo.observed(certificates),
+            Map.of(),
+            withoutEffect(new Step.Wait("a wait")));
+
+    assertThat(status.certificateExpirationTime()).isEqualTo(end);
+    assertThat(StatusBuilder.news(null, status))
+        .filteredOn(news -> news.reason() == Reason.CERTIFICATE_EXPIRING)
+        .hasSize(warns ? 1 : 0)
+        .allMatch(news -> news.message().endsWith(end + "; put a renewed one into Secret own"));
+  }
+
   @Test
   void bookkeeping_isNotShown() {
     var confirm = new Step.ConfirmVolume("demo-2", "v", "u", "its volume holds this store");
