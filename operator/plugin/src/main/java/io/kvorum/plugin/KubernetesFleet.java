@@ -104,10 +104,11 @@ final class KubernetesFleet implements Fleet {
           .map(MemberStatus::nodeName)
           .filter(Objects::nonNull)
           .forEach(node -> placed.put(node, zones.computeIfAbsent(node, this::zone)));
-      List<StoreBackupSchedule> schedules = api.visibleSchedules(cluster);
+      var related = new RelatedObjects(api, cluster.getMetadata().getNamespace());
+      List<StoreBackupSchedule> schedules = related.schedules(cluster).orElse(List.of());
       return new Described(
-          StatusView.of(cluster, OperationMapper.requests(api.visibleOperations(cluster)))
-              .withWarningsOf(schedules, api.visibleUsers(cluster))
+          StatusView.of(cluster, OperationMapper.requests(related.operations(cluster)))
+              .withWarningsOf(schedules, related.users(cluster))
               .asOf(cluster, Instant.now()),
           cluster,
           ClientAccess.of(cluster),

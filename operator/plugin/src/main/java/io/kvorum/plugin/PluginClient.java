@@ -17,7 +17,6 @@ import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreOperation;
-import io.kvorum.crds.StoreUser;
 import io.kvorum.operator.kubernetes.ApiRejection;
 import io.kvorum.operator.kubernetes.CrdGaps;
 import io.kvorum.operator.kubernetes.KubernetesClients;
@@ -30,6 +29,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -173,7 +173,7 @@ final class PluginClient implements AutoCloseable {
   }
 
   List<StoreOperation> visibleOperations(StoreCluster cluster) {
-    return visible(() -> operations(cluster));
+    return ifVisible(() -> operations(cluster)).orElse(List.of());
   }
 
   List<StoreBackupSchedule> schedules(StoreCluster cluster) {
@@ -185,41 +185,24 @@ final class PluginClient implements AutoCloseable {
   }
 
   List<StoreBackup> visibleBackups(StoreCluster cluster) {
-    return visible(() -> backups(cluster));
+    return ifVisible(() -> backups(cluster)).orElse(List.of());
   }
 
-  List<StoreBackupSchedule> visibleSchedules(StoreCluster cluster) {
-    return visible(() -> schedules(cluster));
-  }
-
-  /// The users in the cluster's own namespace.
-  List<StoreUser> visibleUsers(StoreCluster cluster) {
-    String own = cluster.getMetadata().getNamespace();
-    return visible(() ->
-        referring(
-            StoreUser.class,
-            cluster,
-            user ->
-                user.clusterNamespace().equals(own)
-                    ? new ObjectRef(user.getSpec().clusterRef().name())
-                    : null));
-  }
-
-  /// The objects, or none if the caller may not read them or their CRD is not installed.
-  private static <T> List<T> visible(Supplier<List<T>> objects) {
+  /// The objects, or empty if the caller may not read them or their CRD is not installed.
+  static <T> Optional<List<T>> ifVisible(Supplier<List<T>> objects) {
     try {
-      return objects.get();
+      return Optional.of(objects.get());
     } catch (KubernetesClientException e) {
       if (e.getCode() == HttpURLConnection.HTTP_FORBIDDEN
           || e.getCode() == HttpURLConnection.HTTP_NOT_FOUND) {
-        return List.of();
+        return Optional.empty();
       }
       throw e;
     }
   }
 
   private <T extends HasMetadata> List<T> referring(
-      Class<T> type, StoreCluster cluster, Function<T, @Nullable ObjectRef> reference) {
+      Class<T> type, StoreCluster cluster, Function<T, ObjectRef> reference) {
     var wanted = new ObjectRef(name(cluster));
     return client()
         .resources(type)

@@ -1,11 +1,13 @@
 package io.kvorum.plugin;
 
-import io.kvorum.operator.cluster.OperationMapper;
+import io.kvorum.crds.StoreCluster;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -16,6 +18,7 @@ import picocli.CommandLine.Option;
     name = "status",
     description = {
       "Show cluster health, what to do next, and the members.",
+      "With -A, show one row for each cluster, with the worst first.",
       "The information comes from the status that the operator last wrote."
     })
 final class StatusCommand implements Callable<Integer> {
@@ -38,33 +41,46 @@ final class StatusCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    List<StatusView> shown = observe();
-    print(shown, "");
-    while (watch && !out.checkError()) {
-      Polling.pause();
-      List<StatusView> views = observe();
-      if (!views.equals(shown)) {
-        print(views, "\n");
-        shown = views;
-      }
+    if (selection.allNamespaces && output.format == null) {
+      show(FleetRow::of, FleetRow::table);
+    } else {
+      show(StatusView::of, StatusCommand::text);
     }
     return 0;
   }
 
-  private List<StatusView> observe() {
-    return selection.clusters(api).stream()
-        .map(each ->
-            StatusView.of(each, OperationMapper.requests(api.visibleOperations(each)))
-                .with(api.visibleSchedules(each), api.visibleUsers(each))
-                .asOf(each, Instant.now()))
-        .toList();
+  /// What is shown of one cluster.
+  private interface View<T> {
+    T of(StoreCluster cluster, RelatedObjects related, Instant now);
   }
 
-  private void print(List<StatusView> views, String before) {
+  private <T> void show(View<T> view, BiFunction<List<T>, Instant, String> text)
+      throws InterruptedException {
+    List<T> shown = observe(view);
+    output.print(out, Map.of("items", shown), text.apply(shown, Instant.now()));
+    while (watch && !out.checkError()) {
+      Polling.pause();
+      List<T> views = observe(view);
+      if (!views.equals(shown)) {
+        output.print(out, Map.of("items", views), "\n" + text.apply(views, Instant.now()));
+        shown = views;
+      }
+    }
+  }
+
+  private <T> List<T> observe(View<T> view) {
+    List<StoreCluster> clusters = selection.clusters(api);
+    Set<String> namespaces =
+        clusters.stream()
+            .map(cluster -> cluster.getMetadata().getNamespace())
+            .collect(Collectors.toSet());
+    var related =
+        new RelatedObjects(api, namespaces.size() == 1 ? namespaces.iterator().next() : null);
     Instant now = Instant.now();
-    output.print(
-        out,
-        Map.of("items", views),
-        views.stream().map(view -> view.text(now)).collect(Collectors.joining("\n", before, "")));
+    return clusters.stream().map(cluster -> view.of(cluster, related, now)).toList();
+  }
+
+  private static String text(List<StatusView> views, Instant now) {
+    return views.stream().map(view -> view.text(now)).collect(Collectors.joining("\n"));
   }
 }

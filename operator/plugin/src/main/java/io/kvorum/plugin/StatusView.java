@@ -13,6 +13,7 @@ import io.kvorum.crds.StoreBackupScheduleStatus;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.StoreUser;
+import io.kvorum.operator.cluster.OperationMapper;
 import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.model.OperationRequest;
@@ -73,6 +74,17 @@ public record StatusView(
         members(status));
   }
 
+  /// All that `status` says about a cluster.
+  static StatusView of(StoreCluster cluster, RelatedObjects related, Instant now) {
+    StatusView view =
+        of(cluster, OperationMapper.requests(related.operations(cluster)))
+            .with(related.schedules(cluster).orElse(List.of()), related.users(cluster));
+    return MissingBackups.warning(cluster, related)
+        .map(warning -> view.warned(Stream.of(warning)))
+        .orElse(view)
+        .asOf(cluster, now);
+  }
+
   /// The same as [#withWarningsOf], and a line for each schedule.
   StatusView with(List<StoreBackupSchedule> schedules, List<StoreUser> users) {
     StatusView warned = withWarningsOf(schedules, users);
@@ -85,43 +97,53 @@ public record StatusView(
   /// A copy with the warnings of the cluster's schedules and users. While there are any, or backups
   /// fail, it does not say that there is nothing to do.
   StatusView withWarningsOf(List<StoreBackupSchedule> schedules, List<StoreUser> users) {
-    var lines = new ArrayList<>(details);
-    String advice = next;
-    for (StoreBackupSchedule schedule : schedules) {
-      StoreBackupScheduleStatus status = schedule.getStatus();
-      if (status != null) {
-        lines.addAll(lines(schedule, status.warnings()));
-        if (fails(status) && Set.of(NOTHING_TO_DO, READ_WARNINGS, CHECK_START).contains(advice)) {
-          advice = "fix the backups of StoreBackupSchedule " + PluginClient.name(schedule);
-        }
-      }
-    }
-    users.stream()
-        .filter(user -> user.getStatus() != null)
-        .forEach(user -> lines.addAll(lines(user, user.getStatus().warnings())));
-    if (advice.equals(NOTHING_TO_DO) && lines.size() > details.size()) {
-      advice = READ_WARNINGS;
-    }
-    return new StatusView(namespace, name, health, summary, advice, List.copyOf(lines), members);
+    StatusView warned = warned(warningsOf(schedules, users));
+    return schedules.stream()
+        .filter(schedule -> failure(schedule).isPresent())
+        .filter(_ -> Set.of(NOTHING_TO_DO, READ_WARNINGS, CHECK_START).contains(next))
+        .findFirst()
+        .map(failing -> "fix the backups of StoreBackupSchedule " + PluginClient.name(failing))
+        .map(advice ->
+            new StatusView(namespace, name, health, summary, advice, warned.details, members))
+        .orElse(warned);
   }
 
-  private static boolean fails(StoreBackupScheduleStatus status) {
-    return ConditionList.holds(status.conditions(), ConditionType.STALLED)
-        || ifFalse(status.conditions(), ConditionType.READY)
-            .filter(why -> !PASSING.contains(why.reason()))
-            .isPresent();
+  private StatusView warned(Stream<Finding> warnings) {
+    List<String> lines = Stream.concat(details.stream(), warnings.map(StatusView::line)).toList();
+    String advice =
+        next.equals(NOTHING_TO_DO) && lines.size() > details.size() ? READ_WARNINGS : next;
+    return new StatusView(namespace, name, health, summary, advice, lines, members);
   }
 
-  private static List<String> lines(HasMetadata object, @Nullable List<Finding> warnings) {
+  /// Why a schedule's backups fail, if they do.
+  static Optional<Finding> failure(StoreBackupSchedule schedule) {
+    return Optional.ofNullable(schedule.getStatus())
+        .map(StoreBackupScheduleStatus::conditions)
+        .flatMap(all ->
+            ConditionList.ifTrue(all, ConditionType.STALLED)
+                .or(() ->
+                    ifFalse(all, ConditionType.READY)
+                        .filter(why -> !PASSING.contains(why.reason()))));
+  }
+
+  /// The warnings of schedules and users. Each names its object.
+  static Stream<Finding> warningsOf(List<StoreBackupSchedule> schedules, List<StoreUser> users) {
+    return Stream.concat(
+        schedules.stream()
+            .filter(schedule -> schedule.getStatus() != null)
+            .flatMap(schedule -> named(schedule, schedule.getStatus().warnings())),
+        users.stream()
+            .filter(user -> user.getStatus() != null)
+            .flatMap(user -> named(user, user.getStatus().warnings())));
+  }
+
+  private static Stream<Finding> named(HasMetadata object, @Nullable List<Finding> warnings) {
     return Objects.requireNonNullElse(warnings, List.<Finding>of()).stream()
         .map(warning ->
-            "%s: in %s %s, %s"
-                .formatted(
-                    warning.reason().text(),
-                    object.getKind(),
-                    PluginClient.name(object),
-                    warning.message()))
-        .toList();
+            new Finding(
+                warning.reason(),
+                "in %s %s, %s"
+                    .formatted(object.getKind(), PluginClient.name(object), warning.message())));
   }
 
   /// A copy that does not trust the status if the operator has been down for longer than a restart.
@@ -257,7 +279,14 @@ public record StatusView(
         ? "add auth: {enabled: true} to the spec, so that you can log in; the line below says more"
         : startedEmpty(status).isPresent()
             ? CHECK_START
-            : status.warnings() == null ? NOTHING_TO_DO : READ_WARNINGS;
+            : status.warnings() == null && lowSpace(status).isEmpty()
+                ? NOTHING_TO_DO
+                : READ_WARNINGS;
+  }
+
+  private static Optional<Finding> lowSpace(StoreClusterStatus status) {
+    return ConditionList.finding(status.conditions(), ConditionType.SPACE_AVAILABLE)
+        .filter(found -> found.reason() == Reason.LOW_SPACE);
   }
 
   private static Optional<Finding> startedEmpty(StoreClusterStatus status) {
@@ -318,6 +347,13 @@ public record StatusView(
 
   private static List<String> details(
       StoreClusterStatus status, List<OperationRequest> operations) {
+    return Stream.concat(
+            findings(status).map(StatusView::line), operations.stream().map(StatusView::line))
+        .toList();
+  }
+
+  /// What the conditions say beyond the health, and the warnings.
+  static Stream<Finding> findings(StoreClusterStatus status) {
     List<Condition> all = status.conditions();
     Optional<Finding> work =
         ConditionList.ifTrue(all, ConditionType.RECONCILING).filter(_ -> status.change() != null);
@@ -333,15 +369,12 @@ public record StatusView(
                 .filter(_ -> !restartsWithoutSpare(status)),
             ConditionList.ifTrue(all, ConditionType.DATA_LOSS_POSSIBLE),
             ifFalse(all, ConditionType.SPREAD).filter(_ -> status.hasQuorum()),
+            lowSpace(status),
             ifFalse(all, ConditionType.CERTIFICATES_READY));
     return Stream.concat(
-            Stream.concat(
-                    conditions.flatMap(Optional::stream),
-                    Optional.ofNullable(status.warnings()).stream().flatMap(List::stream))
-                .map(StatusView::line)
-                .distinct(),
-            operations.stream().map(StatusView::line))
-        .toList();
+            conditions.flatMap(Optional::stream),
+            Optional.ofNullable(status.warnings()).stream().flatMap(List::stream))
+        .distinct();
   }
 
   static String line(Finding finding) {
