@@ -17,7 +17,8 @@ public record StoreUserStatus(
     @JsonPropertyDescription(
             "Ready is true when the store and the Secret match the spec, Stalled if manual action is needed, and Reconciling otherwise. Waiting is present during a problem that may end by itself, and Stalled follows after ten minutes.")
         @Nullable List<Condition> conditions,
-    @JsonPropertyDescription("Values in the spec that apply, but usually are a mistake, and a limit that the tenant is near.")
+    @JsonPropertyDescription(
+            "Values in the spec that apply, but usually are a mistake, and a limit that the tenant is near.")
         @Nullable List<Finding> warnings,
     @JsonPropertyDescription("Name of the user in the store.") @Nullable String username,
     @JsonPropertyDescription("Name of the Secret for applications.") @Nullable String secretName,

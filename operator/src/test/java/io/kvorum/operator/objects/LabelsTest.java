@@ -70,8 +70,7 @@ final class LabelsTest {
     assertThat(pod.getMetadata().getAnnotations()).containsEntry(DoNotDisrupt.KEY, "true");
     assertThat(PodRevision.identity(one, pod)).isEqualTo(one.desired().templates().http());
 
-    assertThat(Labels.inherit(three, pod).getAnnotations())
-        .doesNotContainKey(DoNotDisrupt.KEY);
+    assertThat(Labels.inherit(three, pod).getAnnotations()).doesNotContainKey(DoNotDisrupt.KEY);
   }
 
   @Test

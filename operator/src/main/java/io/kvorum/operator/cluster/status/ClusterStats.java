@@ -36,7 +36,10 @@ public record ClusterStats(
   private static final Set<Reason> NOT_IN_SERVICE = Set.of(Reason.FORMING, Reason.HIBERNATED);
 
   public static ClusterStats of(
-      DesiredState desired, ObservedState observed, StoreClusterStatus status, List<TenantUse> tenants) {
+      DesiredState desired,
+      ObservedState observed,
+      StoreClusterStatus status,
+      List<TenantUse> tenants) {
     long zones =
         observed.members().stream()
             .filter(ClusterStats::isReadyVoter)

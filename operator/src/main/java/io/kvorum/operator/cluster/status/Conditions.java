@@ -378,7 +378,9 @@ final class Conditions {
                 TlsRotationRules.overlap(observed.certificates())
                     .map(what -> new Finding(Reason.AWAITING_APPLICATIONS, what)))
             .or(() ->
-                observed.certificates().firstExpiry()
+                observed
+                    .certificates()
+                    .firstExpiry()
                     .map(end -> asExpected("the earliest certificate expires at " + end)))
             .orElse(asExpected("TLS is disabled")));
   }

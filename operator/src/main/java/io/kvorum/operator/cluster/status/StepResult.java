@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param accessDenied the store's message, if it rejected the operator as not root
 /// @param auth why the store is not as `spec.auth` says
-/// @param accountWarnings tell of full tenants, and of the accounts that the operator does not manage
+/// @param accountWarnings tell of full tenants, and of the accounts that the operator does not
+///   manage
 public record StepResult(
     Decision decision,
     StepOutcome outcome,

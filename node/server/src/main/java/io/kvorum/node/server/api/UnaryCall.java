@@ -87,7 +87,8 @@ public abstract class UnaryCall<T> extends PendingCall {
       case Answer.Applied(Outcome.TenantFull(long used, long quota, long needed)) ->
           end(
               ApiError.TENANT_FULL.exception(
-                  "it uses %d of %d bytes, and this write needs %d".formatted(used, quota, needed)));
+                  "it uses %d of %d bytes, and this write needs %d"
+                      .formatted(used, quota, needed)));
       case Answer.Applied(Outcome.Failure failure) -> fail(ApiErrors.of(failure));
       case Answer.Applied _,
           Answer.ReadReady _,
