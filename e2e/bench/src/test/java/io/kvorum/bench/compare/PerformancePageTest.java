@@ -21,8 +21,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.function.DoubleFunction;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -43,31 +41,6 @@ class PerformancePageTest {
   private static final String ETCD_37 = "etcd 3.7";
   private static final String PAGE = "docs/use/performance.md";
   private static final String README = "README.md";
-
-  /// What one system measured in the rounds of one case.
-  private record Rounds(double median, double lowest, double highest) {
-    static Rounds of(JsonNode system) {
-      var all =
-          system
-              .required("rounds")
-              .valueStream()
-              .mapToDouble(JsonNode::asDouble)
-              .summaryStatistics();
-      return new Rounds(system.required("median").asDouble(), all.getMin(), all.getMax());
-    }
-
-    static Rounds single(double value) {
-      return new Rounds(value, value, value);
-    }
-
-    /// The median, and the range in brackets. Each is divided by `unit`.
-    String text(String format, double unit) {
-      DoubleFunction<String> shown = value -> String.format(Locale.ROOT, format, value / unit);
-      // The word joiner keeps a narrow cell from wrapping at the dash.
-      return "%s (%s–\u2060%s)"
-          .formatted(shown.apply(median), shown.apply(lowest), shown.apply(highest));
-    }
-  }
 
   private record Result(String label, Rounds etcd, Rounds kvorum) {
     RatioPlot.Row medians() {
