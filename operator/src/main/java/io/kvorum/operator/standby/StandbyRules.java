@@ -147,11 +147,13 @@ public final class StandbyRules {
                 && !s.standby().agents().isEmpty());
   }
 
-  /// Whether the step moves the leader or stops a healthy member, while no alarm calls for that.
+  /// Whether the step moves the leader or stops a healthy member, while no alarm calls for that. A
+  /// hibernation repairs nothing by stopping a member, so it also spares one that seems down.
   private static boolean disturbsHealthyMember(Situation s, Step step) {
     boolean stops = step instanceof Step.DeletePod || step instanceof Step.RemoveMember;
     return s.observed().alarms().isEmpty()
         && (step instanceof Step.MoveLeader
+            || (stops && s.hibernates())
             || (stops
                 && s.listedMembers().stream()
                     .anyMatch(listed ->

@@ -28,6 +28,7 @@ import io.kvorum.operator.standby.StandbyHealthRules;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -105,6 +106,19 @@ final class CutOverSimulationTest {
     assertThat(sim.fenced).isTrue();
     assertThat(sim.world.store.voters()).hasSize(3);
     assertThat(sim.world.runs("demo-4")).isTrue();
+  }
+
+  @Test
+  void hibernation_stopsNoVoterThatMissesACheckUnderTheFence() {
+    var _ = cutOverUntil(Phase.FENCED);
+    sim.agents.clear();
+    sim.agentsFit = false;
+    sim.world.scale(0);
+    sim.run(5);
+    Objects.requireNonNull(sim.world.kubernetes.volumes.get("demo-3")).missesCalls = true;
+    sim.run(2);
+    assertThat(sim.fenced).isTrue();
+    assertThat(sim.world.runs("demo-3")).isTrue();
   }
 
   @Test
