@@ -353,20 +353,6 @@ groups:
           description: '{{ $labels.namespace }}/{{ $labels.name }} uses {{ $value | humanizePercentage }} of its quota. At 100% it rejects writes. Raise spec.config.quotaBackendBytes if it is set, or else spec.storage.size.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumquotanearlyfull
 
-      - alert: KvorumTenantNearlyFull
-        expr: |
-          max by (namespace, name, tenant) (
-            kvorum_tenant_used_bytes / kvorum_tenant_quota_bytes >= 0.8
-            or kvorum_tenant_leases / kvorum_tenant_max_leases >= 0.8
-          )
-          unless on (namespace, name) kvorum_cluster_in_service == 0
-        for: 10m
-        labels: {severity: warning}
-        annotations:
-          summary: A tenant is near a limit.
-          description: 'The tenant {{ $labels.tenant }} of {{ $labels.namespace }}/{{ $labels.name }} uses {{ $value | humanizePercentage }} of its quota or of its leases.'
-          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumtenantnearlyfull
-
       - alert: KvorumStoreGrowingFast
         expr: |
           max by (namespace, name) (

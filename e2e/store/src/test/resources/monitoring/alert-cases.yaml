@@ -174,25 +174,6 @@ tests:
           - {labels: '{alertname="KvorumOneZoneHoldsQuorum", severity="info", name="crowded"}', value: 1}
           - {labels: '{alertname="KvorumMembersShareNode", severity="info", name="shared"}', value: 1}
 
-  - name: tenants
-    interval: 1m
-    input_series:
-      - {series: 'kvorum_tenant_used_bytes{namespace="a", name="many-bytes", tenant="t"}', values: '80x20'}
-      - {series: 'kvorum_tenant_quota_bytes{namespace="a", name="many-bytes", tenant="t"}', values: '100x20'}
-      - {series: 'kvorum_tenant_used_bytes{namespace="a", name="many-leases", tenant="t"}', values: '1x20'}
-      - {series: 'kvorum_tenant_quota_bytes{namespace="a", name="many-leases", tenant="t"}', values: '100x20'}
-      - {series: 'kvorum_tenant_leases{namespace="a", name="many-leases", tenant="t"}', values: '19000x20'}
-      - {series: 'kvorum_tenant_max_leases{namespace="a", name="many-leases", tenant="t"}', values: '20000x20'}
-      - {series: 'kvorum_tenant_used_bytes{namespace="a", name="has-room", tenant="t"}', values: '79x20'}
-      - {series: 'kvorum_tenant_quota_bytes{namespace="a", name="has-room", tenant="t"}', values: '100x20'}
-      - {series: 'kvorum_tenant_used_bytes{namespace="a", name="has-room", tenant="no-quota"}', values: '1000x20'}
-    promql_expr_test:
-      - eval_time: 15m
-        expr: *firing
-        exp_samples:
-          - {labels: '{alertname="KvorumTenantNearlyFull", severity="warning", name="many-bytes"}', value: 1}
-          - {labels: '{alertname="KvorumTenantNearlyFull", severity="warning", name="many-leases"}', value: 1}
-
   - name: a certificate expires
     interval: 1m
     input_series:

@@ -201,11 +201,7 @@ final class ManagedCluster implements AutoCloseable {
         StatusBuilder.of(cluster, settings, observed, view.details(), result);
     shared
         .metrics()
-        .reconciled(
-            id,
-            ClusterStats.of(settings.desired(), observed, status, users.tenants()),
-            step,
-            outcome);
+        .reconciled(id, ClusterStats.of(settings.desired(), observed, status), step, outcome);
     reportStep(cluster, step, outcome);
     if (outcome instanceof StepOutcome.Applied) {
       RestoreRules.completion(situation, step, settings.importFrom() != null)

@@ -112,7 +112,6 @@ public final class ClusterAccounts {
   private @Nullable Finding finding;
   private @Nullable Finding rejection;
   private List<Finding> warnings = List.of();
-  private List<TenantUse> tenants = List.of();
 
   /// What the cluster's loop has observed.
   ///
@@ -279,11 +278,6 @@ public final class ClusterAccounts {
     return warnings;
   }
 
-  /// What the tenants used when this store was last read.
-  public List<TenantUse> tenants() {
-    return tenants;
-  }
-
   /// Passes an observation on to the users' loops. It makes no call.
   public void publish(Cluster cluster, ClusterRecord observed) {
     record = observed;
@@ -295,7 +289,6 @@ public final class ClusterAccounts {
     if (isOtherStore) {
       stores.logOut();
       warnings = clusterId == null ? warnings : List.of();
-      tenants = List.of();
       clusterId = cluster.id();
       applied = null;
       finding = null;
@@ -563,7 +556,6 @@ public final class ClusterAccounts {
     closedSince = isOpen ? null : since;
     mayBeClosed = false;
     warnings = seen.closed() ? List.of() : AccountWarnings.of(seen, builtIn.keySet(), record);
-    tenants = TenantUse.all(seen);
     List<String> orphans = AuthRules.orphans(seen.store(), builtIn.keySet(), declared);
     mayHaveUsers = !declared.isEmpty() || !orphans.isEmpty();
     AccountStep step =

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// What a tenant uses of its limits. A limit of 0 is none, or one that the member does not report.
-public record TenantUse(
+record TenantUse(
     String namespace, long keys, long bytes, long quotaBytes, long leases, long maxLeases) {
 
   /// Of all tenants that the store has.

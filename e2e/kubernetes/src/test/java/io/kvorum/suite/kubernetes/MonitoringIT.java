@@ -38,9 +38,6 @@ final class MonitoringIT {
       spec: {replicas: 3, tls: {client: {source: None}}, %s}
       """;
 
-  private static final String TENANT =
-      "auth: {enabled: false, tenants: [{namespace: watched, prefix: /watched/, quotaBytes: 1Mi}]}";
-
   /// A schedule has its series before its first run, which is on a leap day.
   private static final String SCHEDULE =
       """
@@ -77,7 +74,6 @@ final class MonitoringIT {
         awaitSeries(prometheus, "kvorum_cluster_in_service" + OURS + " == 1");
         awaitSeries(prometheus, "count(up" + OURS + " == 1) == 3");
         assertPanelsAreAnswered(prometheus);
-        kubernetes.apply(MANIFEST.formatted(TENANT));
         assertAlertsHaveTheirMetrics(prometheus);
       }
 

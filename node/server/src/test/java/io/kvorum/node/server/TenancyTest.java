@@ -40,10 +40,7 @@ import io.kvorum.node.proto.tenancy.TenantLimits;
 import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Golden;
-import io.kvorum.testkit.Http;
-import io.kvorum.testkit.Loopback;
 import io.kvorum.testkit.Seeds;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -314,35 +311,6 @@ final class TenancyTest {
           .filteredOn(role -> role.getName().equals("a"))
           .singleElement()
           .matches(role -> role.getLeases() == 20_000 && role.getMaxLeases() == 20_000);
-    }
-  }
-
-  @Test
-  void metrics_nameATenantByItsNamespace_butNotOnTheClientPort() throws IOException {
-    String metrics = "http://" + Loopback.next(2381) + ":2381";
-    try (var cluster = LocalCluster.of(directory, 1).with("--listen-metrics-urls=" + metrics)) {
-      LocalCluster.Node node = cluster.start().node(1);
-      AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(node.channel());
-      String role = "kvorum:tenant:team-c:c:/";
-      var _ = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(role).build());
-      var _ = auth.userAdd(AuthUserAddRequest.newBuilder().setName("c").setPassword("c").build());
-      var _ =
-          auth.userGrantRole(
-              AuthUserGrantRoleRequest.newBuilder().setUser("c").setRole(role).build());
-      setTenant(node.channel(), role, "c:/");
-      setUp(node);
-
-      grant(as(node, "c"), 0);
-      grant(as(node, "a"), 0);
-
-      assertThat(Http.get(metrics + "/metrics").body())
-          .contains(
-              "kvorum_tenant_calls_total{tenant=\"team-c\"} 1\n",
-              "kvorum_tenant_calls_total{tenant=\"a\"} 1\n");
-      assertThat(Http.get("http://" + node.endpoint() + "/metrics").body().lines())
-          .filteredOn(line -> line.startsWith("kvorum_tenant_"))
-          .isNotEmpty()
-          .allMatch(line -> line.contains("{tenant=\"none\"}"));
     }
   }
 

@@ -4,7 +4,6 @@ import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.kubernetes.MetricLabels;
 import io.kvorum.operator.model.Situation;
-import io.kvorum.operator.users.TenantUse;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.time.Duration;
@@ -14,8 +13,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiConsumer;
-import java.util.function.Predicate;
-import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /// The per-cluster gauges. A scrape reads the latest values, so a series disappears with its
@@ -89,40 +86,6 @@ final class ClusterGauges {
         "Unix time at which the members' certificate or its CA expires.",
         ClusterGauges::expiries,
         "plane");
-    registerTenants();
-  }
-
-  private void registerTenants() {
-    Predicate<TenantUse> reportsLeases = tenant -> tenant.maxLeases() > 0;
-    tenantGauge(
-        "kvorum_tenant_used_bytes",
-        "Bytes of the tenant that count against its quota.",
-        TenantUse::bytes,
-        _ -> true);
-    tenantGauge(
-        "kvorum_tenant_quota_bytes",
-        "The tenant's quota.",
-        TenantUse::quotaBytes,
-        tenant -> tenant.quotaBytes() > 0);
-    tenantGauge(
-        "kvorum_tenant_leases", "Number of the tenant's leases.", TenantUse::leases, reportsLeases);
-    tenantGauge(
-        "kvorum_tenant_max_leases",
-        "Number of leases that the tenant may have.",
-        TenantUse::maxLeases,
-        reportsLeases);
-  }
-
-  private void tenantGauge(
-      String name, String help, ToDoubleFunction<TenantUse> value, Predicate<TenantUse> hasIt) {
-    gauge(
-        name,
-        help,
-        (cluster, series) ->
-            cluster.tenants().stream()
-                .filter(hasIt)
-                .forEach(tenant -> series.add(value.applyAsDouble(tenant), tenant.namespace())),
-        "tenant");
   }
 
   private void gauge(

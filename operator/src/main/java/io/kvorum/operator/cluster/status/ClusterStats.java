@@ -10,7 +10,6 @@ import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Plane;
-import io.kvorum.operator.users.TenantUse;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -29,17 +28,13 @@ public record ClusterStats(
     boolean paused,
     long zones,
     long changes,
-    Map<Plane, Instant> expiries,
-    List<TenantUse> tenants) {
+    Map<Plane, Instant> expiries) {
 
   /// The reasons of `Available` that mean the cluster is not expected to serve.
   private static final Set<Reason> NOT_IN_SERVICE = Set.of(Reason.FORMING, Reason.HIBERNATED);
 
   public static ClusterStats of(
-      DesiredState desired,
-      ObservedState observed,
-      StoreClusterStatus status,
-      List<TenantUse> tenants) {
+      DesiredState desired, ObservedState observed, StoreClusterStatus status) {
     long zones =
         observed.members().stream()
             .filter(ClusterStats::isReadyVoter)
@@ -53,8 +48,7 @@ public record ClusterStats(
         desired.paused(),
         zones,
         observed.clusterRecord().lastChangeId(),
-        observed.certificates().expiries(),
-        tenants);
+        observed.certificates().expiries());
   }
 
   private static boolean isReadyVoter(ObservedMember member) {
@@ -62,7 +56,7 @@ public record ClusterStats(
   }
 
   ClusterStats with(StoreClusterStatus newer) {
-    return new ClusterStats(newer, wanted, paused, zones, changes, expiries, tenants);
+    return new ClusterStats(newer, wanted, paused, zones, changes, expiries);
   }
 
   List<Condition> conditions() {

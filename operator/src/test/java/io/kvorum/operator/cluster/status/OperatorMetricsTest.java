@@ -8,7 +8,6 @@ import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
-import io.kvorum.operator.users.TenantUse;
 import io.kvorum.testkit.MetricShape;
 import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
@@ -48,8 +47,7 @@ final class OperatorMetricsTest {
         paused,
         2,
         status.equals(GROWING) ? 2 : 1,
-        Map.of(Plane.PEER, Instant.ofEpochSecond(900)),
-        List.of(new TenantUse("red", 1, 90, 100, 3, 20), new TenantUse("old", 1, 5, 0, 0, 0)));
+        Map.of(Plane.PEER, Instant.ofEpochSecond(900)));
   }
 
   private void reconcile(String status, Step step, StepOutcome outcome) {
@@ -88,12 +86,7 @@ final class OperatorMetricsTest {
             "kvorum_cluster_voters{state=\"listed\"} 3.0",
             "kvorum_cluster_voters{state=\"ready\"} 2.0",
             "kvorum_cluster_warning{reason=\"InvalidSpec\"} 1.0",
-            "kvorum_cluster_zones{} 2.0",
-            "kvorum_tenant_leases{tenant=\"red\"} 3.0",
-            "kvorum_tenant_max_leases{tenant=\"red\"} 20.0",
-            "kvorum_tenant_quota_bytes{tenant=\"red\"} 100.0",
-            "kvorum_tenant_used_bytes{tenant=\"old\"} 5.0",
-            "kvorum_tenant_used_bytes{tenant=\"red\"} 90.0");
+            "kvorum_cluster_zones{} 2.0");
   }
 
   @ParameterizedTest
@@ -158,11 +151,7 @@ final class OperatorMetricsTest {
   void metrics_areThoseOfTheManual() throws IOException {
     reconcile(GROWING, WAIT, NOTHING);
     Map<String, MetricShape> manual = MetricShape.inManual(ProjectRoot.find());
-    // The members count the tenants' calls.
-    manual
-        .keySet()
-        .removeIf(
-            name -> !name.matches("kvorum_(cluster|certificate|operator|tenant(?!.*_total))_.*"));
+    manual.keySet().removeIf(name -> !name.matches("kvorum_(cluster|certificate|operator)_.*"));
     // Only a running controller times its reconciliations.
     manual.remove("kvorum_operator_reconcile_duration_seconds");
 

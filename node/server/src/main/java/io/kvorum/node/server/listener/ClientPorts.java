@@ -148,7 +148,7 @@ public final class ClientPorts implements ClientListeners {
         new MemberHttpHandler(
             status,
             metrics,
-            metrics::scrapeForClients,
+            metrics,
             new MemberHttpHandler.Scope.Clients(gateway, config.http().v2() ? v2 : null, isRoot));
     BrowserGuard guard = config.browserGuard();
     for (Listener listener : Listener.of(config.listen().adminUrls())) {

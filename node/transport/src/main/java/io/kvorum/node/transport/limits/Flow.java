@@ -17,7 +17,7 @@ import org.slf4j.spi.LoggingEventBuilder;
 ///
 /// @param owner equal owners are the same object, so that they can be weak keys
 /// @param user empty if none is authenticated
-/// @param tenant the tenant's name; empty if there is none
+/// @param tenant the tenant's prefix; empty if there is none
 public record Flow(Object owner, Object connection, String user, String tenant) {
   /// The [#group] of all callers without an authenticated user.
   static final Object ANONYMOUS = "";

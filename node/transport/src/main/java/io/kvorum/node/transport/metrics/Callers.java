@@ -5,10 +5,12 @@ import io.kvorum.node.transport.limits.Flow;
 import io.kvorum.node.transport.logging.RateLimitedLog;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
-import io.prometheus.metrics.model.snapshots.CounterSnapshot;
-import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import org.slf4j.LoggerFactory;
@@ -16,27 +18,42 @@ import org.slf4j.LoggerFactory;
 /// Shows who causes a load: counts calls and bytes by tenant, and logs the clients of rejected
 /// calls and slow writes.
 ///
-/// Tenants can read the metrics on the client port, and must not learn of each other there. So that
-/// page is [#withoutTenants].
+/// Tenants can read the metrics, and must not learn each other's prefixes. They could guess what is
+/// behind a hash. So a tenant's label is random, and only the log has its prefix.
 final class Callers {
   /// Further tenants count as `other`.
   static final int MAX_TENANTS = 500;
 
-  private static final String LABEL = "tenant";
-  private static final String NO_TENANT = "none";
+  /// A label is logged again after this long, because logs are rotated.
+  private static final long LABEL_LINE_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+  /// The most labels logged in ten seconds. The others are logged at a later call of their tenant.
+  private static final int MAX_LABEL_LINES = 50;
 
   private static final int MAX_LINES = 10;
   private static final long SLOW_WRITE_MILLIS = 1_000;
 
-  /// By the value of the label.
-  private final Map<String, Counts> tenants = new ConcurrentHashMap<>();
+  /// By [Flow#owner], or by the label `none` or `other`.
+  private final Map<Object, Counts> tenants = new ConcurrentHashMap<>();
 
+  private final RateLimitedLog labels =
+      new RateLimitedLog(LoggerFactory.getLogger("listener"), MAX_LABEL_LINES);
   private final RateLimitedLog rejected =
       new RateLimitedLog(LoggerFactory.getLogger("listener"), MAX_LINES);
   private final RateLimitedLog slow =
       new RateLimitedLog(LoggerFactory.getLogger("listener"), MAX_LINES);
 
-  record Counts(LongAdder calls, LongAdder received, LongAdder sent) {}
+  record Counts(
+      String label, AtomicLong nextLineNanos, LongAdder calls, LongAdder received, LongAdder sent) {
+    Counts(String label) {
+      this(
+          label,
+          new AtomicLong(System.nanoTime()),
+          new LongAdder(),
+          new LongAdder(),
+          new LongAdder());
+    }
+  }
 
   Callers(PrometheusRegistry registry) {
     register(registry, "kvorum_tenant_calls_total", "Calls started.", Counts::calls);
@@ -57,35 +74,40 @@ final class Callers {
     CounterWithCallback.builder()
         .name(name)
         .help(help)
-        .labelNames(LABEL)
+        .labelNames("tenant")
         .callback(callback ->
             tenants.forEach(
-                (label, counts) -> callback.call(count.apply(counts).doubleValue(), label)))
+                (_, counts) -> callback.call(count.apply(counts).doubleValue(), counts.label())))
         .register(registry);
   }
 
   Counts countsOf(Flow client) {
-    String label = client.tenant();
-    if (label.isEmpty()) {
-      label = NO_TENANT;
-    } else if (tenants.size() >= MAX_TENANTS && !tenants.containsKey(label)) {
-      label = "other";
+    if (client.tenant().isEmpty()) {
+      return tenants.computeIfAbsent("none", _ -> new Counts("none"));
     }
-    return tenants.computeIfAbsent(
-        label, _ -> new Counts(new LongAdder(), new LongAdder(), new LongAdder()));
+    if (tenants.size() >= MAX_TENANTS && !tenants.containsKey(client.owner())) {
+      return tenants.computeIfAbsent("other", _ -> new Counts("other"));
+    }
+    Counts counts =
+        tenants.computeIfAbsent(
+            client.owner(),
+            _ -> new Counts(HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong())));
+    maybeLogLabel(counts, client.tenant());
+    return counts;
   }
 
-  /// The metric without the series of tenants.
-  static MetricSnapshot withoutTenants(MetricSnapshot metric) {
-    return metric instanceof CounterSnapshot counter
-        ? new CounterSnapshot(
-            counter.getMetadata(),
-            counter.getDataPoints().stream()
-                .filter(point ->
-                    !point.getLabels().contains(LABEL)
-                        || NO_TENANT.equals(point.getLabels().get(LABEL)))
-                .toList())
-        : metric;
+  private void maybeLogLabel(Counts counts, String prefix) {
+    long now = System.nanoTime();
+    long due = counts.nextLineNanos().get();
+    if (now - due >= 0
+        && labels.admit()
+        && counts.nextLineNanos().compareAndSet(due, now + LABEL_LINE_NANOS)) {
+      LoggerFactory.getLogger("listener")
+          .atInfo()
+          .addKeyValue("tenant", counts.label())
+          .addKeyValue("prefix", prefix)
+          .log("counting a tenant's calls");
+    }
   }
 
   /// @param writeMillis how long the call took if it is a write, or else 0

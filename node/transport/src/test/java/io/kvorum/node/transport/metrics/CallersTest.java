@@ -18,6 +18,7 @@ import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import java.util.HashMap;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,6 +59,30 @@ final class CallersTest {
         .hasSize(Callers.MAX_TENANTS + 1)
         .containsValue(each)
         .containsEntry("other", 2 * each);
+  }
+
+  @Test
+  void tenantsLabel_cannotBeDerivedFromItsPrefix_andOnlyTheLogExplainsIt() {
+    List<String> lines = logOf(() -> put("/team-a/", Status.OK));
+    var otherMember = new CallersTest();
+    otherMember.put("/team-a/", Status.OK);
+
+    assertThat(label()).doesNotContain("team").isNotEqualTo(otherMember.label());
+    assertThat(lines).anySatisfy(line -> assertThat(line).contains(label(), "/team-a/"));
+    assertThat(logOf(() -> put("/team-a/", Status.OK))).noneMatch(line -> line.contains(label()));
+  }
+
+  /// An output drops what repeats over 100 times in its period, which overlaps two of ours.
+  @Test
+  void labelsOfManyTenants_areNotLoggedFasterThanAnOutputTakesThem() {
+    assertThat(logOf(() -> IntStream.range(0, 120).forEach(i -> put(i + "/", Status.OK))))
+        .filteredOn(line -> line.contains("prefix"))
+        .hasSize(50);
+  }
+
+  private String label() {
+    var calls = registry.scrape(metric -> metric.startsWith("kvorum_tenant_calls")).get(0);
+    return calls.getDataPoints().getFirst().getLabels().getValue(0);
   }
 
   @Test

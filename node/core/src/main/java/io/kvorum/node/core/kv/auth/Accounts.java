@@ -66,9 +66,6 @@ public final class Accounts {
   /// By prefix. No two overlap.
   private final NavigableMap<Bytes, Tenant> tenants = new TreeMap<>();
 
-  /// By prefix.
-  private final Map<Bytes, String> tenantNames = new HashMap<>();
-
   /// The permissions by the name of a role and of a user, once they were needed. Nothing is
   /// evicted, because their memory is in proportion to [#bytes].
   private final Map<String, Grants> grantsOfRoles = new ConcurrentHashMap<>();
@@ -89,7 +86,6 @@ public final class Accounts {
     for (AuthRole role : roles.values()) {
       if (role.tenant() != null) {
         tenants.put(role.tenant().prefix(), role.tenant());
-        tenantNames.put(role.tenant().prefix(), OperatorRoles.tenantName(role.name()));
       }
     }
   }
@@ -105,11 +101,6 @@ public final class Accounts {
 
   public Collection<Tenant> tenants() {
     return Collections.unmodifiableCollection(tenants.values());
-  }
-
-  /// What the cluster's owner calls one of its [#tenants].
-  public String nameOf(Tenant tenant) {
-    return Objects.requireNonNull(tenantNames.get(tenant.prefix()));
   }
 
   /// The tenant whose prefix a key has.

@@ -5,12 +5,4 @@ public final class OperatorRoles {
   public static final String TENANT = "kvorum:tenant:";
 
   private OperatorRoles() {}
-
-  /// The namespace in `kvorum:tenant:NAMESPACE:PREFIX`, or else the whole name of the role.
-  static String tenantName(String role) {
-    int end = role.indexOf(':', TENANT.length());
-    return role.startsWith(TENANT) && end > TENANT.length()
-        ? role.substring(TENANT.length(), end)
-        : role;
-  }
 }

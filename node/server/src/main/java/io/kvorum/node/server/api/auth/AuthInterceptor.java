@@ -291,9 +291,8 @@ final class AuthInterceptor implements ServerInterceptor {
   }
 
   private Flow flowOf(ConnectionMemory connection, Identity identity) {
-    Accounts accounts = views.accounts();
-    Tenant tenant = Access.of(accounts, identity).tenant();
-    return connection.calledBy(identity.user(), tenant == null ? "" : accounts.nameOf(tenant));
+    Tenant tenant = Access.of(views.accounts(), identity).tenant();
+    return connection.calledBy(identity.user(), tenant == null ? "" : tenant.prefix().toString());
   }
 
   private @Nullable ApiError rejection(String method, ClientIdentity caller) {

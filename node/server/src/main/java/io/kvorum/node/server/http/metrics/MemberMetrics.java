@@ -163,10 +163,6 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
     return page.scrape();
   }
 
-  public CompletableFuture<HttpAnswer> scrapeForClients() {
-    return page.scrapeForClients();
-  }
-
   private void registerVersions() {
     info(
         "etcd_server_version",
